@@ -48,7 +48,9 @@ class ShopDrill(Drill):
             if self.separate:
                 self.start_shop()
             shops = [{"targets": [self.shop_metrics] if self.separate else []}]
-            self.prometheus = Prometheus(self.http, self.directory, {"job_name": "onsale-shop", "static_configs": shops})
+            self.prometheus = Prometheus(
+                self.http, self.directory, {"job_name": "onsale-shop", "static_configs": shops}
+            )
             self.prometheus.wait_until_up()
             threading.Thread(target=self.buy, daemon=True).start()
             self.until_selling()
