@@ -9,7 +9,7 @@ use crate::encoding::{self, Choice, Encoding};
 use crate::{Cell, Sheet, check_cell_count, trimmed, unsupported};
 
 pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<Sheet> {
-    let Choice { encoding, is_guessed } = encoding::choose(file, true, named)?;
+    let Choice { encoding, is_legacy } = encoding::choose(file, true, named)?;
     let (text, _, is_malformed) = encoding.decode(file);
     if text.contains('\0') {
         return Err(encoding::not_text());
@@ -57,7 +57,7 @@ pub(crate) fn read(file: &[u8], named: Option<&'static Encoding>) -> io::Result<
             (column, row_start) = (0, cells.len());
         }
     }
-    Ok(Sheet { name: String::new(), cells, guessed_encoding: is_guessed.then(|| encoding.name()) })
+    Ok(Sheet { name: String::new(), cells, legacy_encoding: is_legacy.then(|| encoding.name()) })
 }
 
 /// Returns the delimiter that most of the first lines have outside quotes. Commas lose a tie, as they occur in names.

@@ -15,15 +15,15 @@ const DOMAIN_HINT: &[u8] = b"de";
 #[derive(Clone, Copy, Debug)]
 pub struct Choice {
     pub encoding: &'static Encoding,
-    /// Whether it is a legacy encoding that nobody named, so that a person should check the text.
-    pub is_guessed: bool,
+    /// Whether it is not Unicode. A guess or a saved name can be wrong, so a person should then check the text.
+    pub is_legacy: bool,
 }
 
 /// Chooses by the start of a file, which `is_whole` if nothing follows. `named` applies unless the file is Unicode.
 ///
 /// A guess other than Windows-1252 or GB18030 is refused, because it is often wrong for a short file.
 pub fn choose(head: &[u8], is_whole: bool, named: Option<&'static Encoding>) -> io::Result<Choice> {
-    let choice = |encoding, is_guessed| Ok(Choice { encoding, is_guessed });
+    let choice = |encoding, is_legacy| Ok(Choice { encoding, is_legacy });
     if let Some((encoding, _)) = Encoding::for_bom(head) {
         return choice(encoding, false);
     }
@@ -36,7 +36,7 @@ pub fn choose(head: &[u8], is_whole: bool, named: Option<&'static Encoding>) -> 
     let guess = detector.guess(Some(DOMAIN_HINT), Utf8Detection::Allow);
     match named {
         _ if guess == UTF_8 => choice(UTF_8, false),
-        Some(named) => choice(named, false),
+        Some(named) => choice(named, true),
         None if guess == WINDOWS_1252 => choice(WINDOWS_1252, true),
         // The detector calls GB18030 by the name of its subset.
         None if guess == GBK => choice(GB18030, true),
@@ -55,13 +55,13 @@ mod tests {
     use super::*;
     use crate::{Options, Table};
 
-    /// Returns the last cell and the encoding that was guessed, or the error.
+    /// Returns the last cell and the legacy encoding, or the error.
     fn read(file: &[u8], encoding: Option<&'static Encoding>) -> String {
         let options = Options { encoding, ..Options::default() };
         match Table::read(file, &[], &options) {
             Ok(Table { sheet, .. }) => {
                 let last = &sheet.cells.last().unwrap().text;
-                format!("{last} {}", sheet.guessed_encoding.unwrap_or("known"))
+                format!("{last} {}", sheet.legacy_encoding.unwrap_or("known"))
             }
             Err(error) => error.to_string(),
         }
@@ -92,7 +92,7 @@ mod tests {
             let text = format!("name\n{name}\n");
             let file = encoding.encode(&text).0;
             assert!(read(&file, None).contains("encoding is unclear"), "{name}");
-            assert_eq!(read(&file, Some(encoding)), format!("{name} known"));
+            assert_eq!(read(&file, Some(encoding)), format!("{name} {}", encoding.name()));
         }
     }
 

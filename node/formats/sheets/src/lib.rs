@@ -36,8 +36,8 @@ pub struct Sheet {
     pub name: String,
     /// The cells that are not blank, row by row.
     pub cells: Vec<Cell>,
-    /// The legacy encoding that was assumed, if any.
-    pub guessed_encoding: Option<&'static str>,
+    /// The encoding of a CSV file that is not Unicode.
+    pub legacy_encoding: Option<&'static str>,
 }
 
 #[derive(Debug)]

@@ -80,7 +80,7 @@ impl Mapping {
         self.columns.is_empty() && self.values.is_empty() && self.encoding.is_none()
     }
 
-    fn encoding(&self) -> Option<&'static Encoding> {
+    pub fn encoding(&self) -> Option<&'static Encoding> {
         let encoding = Encoding::for_label(self.encoding.as_ref()?.as_bytes());
         encoding.filter(|it| it.is_ascii_compatible())
     }

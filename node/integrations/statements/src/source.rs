@@ -132,7 +132,7 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
     let named =
         if unionpay::is_start(&String::from_utf8_lossy(&head)) { Some(GB18030) } else { context.named_encoding(&head) };
     // A download may be cut off within a character, so the head never counts as the whole text.
-    let Choice { encoding, is_guessed } = encoding::choose(&head, false, named)?;
+    let Choice { encoding, is_legacy } = encoding::choose(&head, false, named)?;
     let (start, ..) = encoding.decode(&head);
     let text =
         DecodeReaderBytesBuilder::new().encoding(Some(encoding)).bom_override(true).build(head.as_slice().chain(bytes));
@@ -142,7 +142,7 @@ fn read_text(bytes: &mut dyn Read, context: &mut Context<'_>) -> io::Result<bool
     }
     let is_known = unionpay::read(&start, &mut text, context)? || formats::read(&start, &mut text, context)?;
     // Staff read the payers' names and messages in a bank's table.
-    if is_guessed
+    if is_legacy
         && context.reading.mapping.is_some()
         && let Some(cell) = start.split([',', ';', '\t', '|', '"', '\r', '\n']).find(|it| !it.is_ascii())
     {

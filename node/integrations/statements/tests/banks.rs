@@ -258,13 +258,13 @@ fn short_name_of_a_payer_is_kept() {
 }
 
 #[test]
-fn guessed_encoding_is_noted_and_a_saved_mapping_overrides_it() {
+fn legacy_encoding_is_noted_and_a_saved_mapping_overrides_the_guess() {
     let text =
         "Date;Amount;Currency;Reference;Příjemce\n2026-09-04;12,50;EUR;Dvořák;Opera\n2026-09-04;-1;EUR;Fee;Bank\n";
     let file = encoding_rs::WINDOWS_1250.encode(text).0;
     let read = |file: &[u8], mappings: &Mappings| statement::read(file, &Options::default(), mappings).unwrap();
     let is_noted = |it: &Statement| it.reading.notes.iter().any(|note| note.contains("was read as"));
-    let is_intact = |it: &Statement| format!("{:?}", it.bookings).contains("Dvořák") && !is_noted(it);
+    let is_intact = |it: &Statement| format!("{:?}", it.bookings).contains("Dvořák");
     assert!(is_noted(&read(&file, &Mappings::default())));
 
     let named = given(&["encoding=windows-1250"]);
@@ -272,6 +272,8 @@ fn guessed_encoding_is_noted_and_a_saved_mapping_overrides_it() {
     assert!(is_intact(&first));
     let saved =
         Mappings { saved: [(first.reading.mapping.unwrap().layout, named.given)].into(), ..Mappings::default() };
-    assert!(is_intact(&read(&file, &saved)) && is_intact(&read(text.as_bytes(), &saved)));
+    let (legacy, unicode) = (read(&file, &saved), read(text.as_bytes(), &saved));
+    assert!(is_intact(&legacy) && is_noted(&legacy));
+    assert!(is_intact(&unicode) && !is_noted(&unicode));
     assert!(is_noted(&read(b"Date;Amount;Currency;Reference\n2026-09-04;1,00;EUR;M\xfcller\n", &saved)));
 }

@@ -92,13 +92,11 @@ fn layout(kind: Kind, headings: &BTreeMap<u32, String>) -> String {
 impl Columns {
     /// Parses a spreadsheet, and begins the report on it.
     pub fn read(bytes: &[u8], source: &Source<'_>) -> Result<(Columns, ImportReport), Problem> {
-        let read = |encoding| {
-            let options =
-                Options { sheet: source.sheet.clone(), header_row: source.header_row, encoding, ..Options::default() };
-            Table::read(bytes, source.fields, &options)
-        };
-        let layout_in = |encoding| Some(layout(source.kind, &headings(&read(Some(encoding)).ok()?)));
-        let table = read(source.mappings.encoding(layout_in)).map_err(Problem::bad_request)?;
+        // Lists from anywhere share headings such as `name,email`, so an earlier file's encoding does not apply.
+        let encoding = source.mappings.given.encoding();
+        let options =
+            Options { sheet: source.sheet.clone(), header_row: source.header_row, encoding, ..Options::default() };
+        let table = Table::read(bytes, source.fields, &options).map_err(Problem::bad_request)?;
         if table.rows().len() > ROWS_MAX {
             return Err(Problem::bad_request(message!("import.many_rows", ROWS_MAX)));
         }

@@ -127,7 +127,7 @@ impl ImportReport {
             ..ImportReport::default()
         };
         report.note_rows("import.skipped", &table.skipped);
-        if let Some(encoding) = table.sheet.guessed_encoding
+        if let Some(encoding) = table.sheet.legacy_encoding
             && let Some(cell) = table.sheet.cells.iter().rfind(|cell| !cell.text.is_ascii())
         {
             let note = message!("import.encoding", encoding, cell.text);

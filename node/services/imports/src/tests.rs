@@ -162,7 +162,8 @@ impl Theatre {
         [0, 1, 2].map(|event| self.sale(event).counts()).map(|it| [it.sold, it.held, it.blocked])
     }
 
-    /// Validates a file for the first event, without importing it. The query's `map` has rules as for `--map`.
+    /// Validates a file for the first event, without importing it. The query's `map` has rules as for `--map`,
+    /// and `saved` the organiser's mappings by layout.
     fn preview(&self, mut query: Value, file: impl AsRef<[u8]>) -> (ImportReport, Changes) {
         let performances = [1, 2, 3].map(|day: i8| Performance {
             event_id: day as u64,
@@ -171,7 +172,9 @@ impl Theatre {
         });
         let rules = query.as_object_mut().unwrap().remove("map").unwrap_or(json!([]));
         let rules: Vec<String> = serde_json::from_value(rules).unwrap();
-        let mappings = Mappings { given: Mapping::from_rules(&rules).unwrap(), ..Mappings::default() };
+        let saved = query.as_object_mut().unwrap().remove("saved").unwrap_or(json!({}));
+        let saved = serde_json::from_value(saved).unwrap();
+        let mappings = Mappings { given: Mapping::from_rules(&rules).unwrap(), saved };
         let query = serde_json::from_value(query).unwrap();
         let (bytes, zone) = (file.as_ref(), Zone::find("Europe/Berlin").unwrap());
         let file = File::read(bytes, query, &mappings, 1, performances.into(), &zone, START_MS).unwrap();

@@ -295,7 +295,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
 
 /// Warns if the codes may be corrupted by a guessed encoding, or by the loss of leading zeros.
 fn warning(sheet: &Sheet, cells: &[&Cell]) -> Option<String> {
-    if let Some((encoding, cell)) = sheet.guessed_encoding.zip(cells.iter().find(|it| !it.text.is_ascii())) {
+    if let Some((encoding, cell)) = sheet.legacy_encoding.zip(cells.iter().find(|it| !it.text.is_ascii())) {
         return Some(format!(
             "The file was read as {encoding}. If {:?} in row {} is wrong, remove the codes and import the file as UTF-8.",
             cell.text, cell.row

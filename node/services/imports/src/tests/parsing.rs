@@ -68,6 +68,11 @@ fn layouts_encodings_and_spellings_give_the_same_order() {
     let roman = json!({ "kind": "orders", "map": ["encoding=macintosh"] });
     let file = b"Barcode,Date,Seat,Price,Name\n4711,2027-03-02,B7,19.99,Zo\x91 Gro\xa7\n";
     assert_eq!(items(&theatre, roman, file), expected);
+    // Another file with these headings is detected again.
+    let layout = theatre.preview(kind("orders"), "Barcode,Date,Seat,Price,Name\n4711,2027-03-02,B7,19.99,Zoe\n").0;
+    let saved = json!({ "kind": "orders", "saved": { (layout.mapping.layout): { "encoding": "macintosh" } } });
+    let file = b"Barcode,Date,Seat,Price,Name\n4711,2027-03-02,B7,19.99,Zo\xeb Gro\xdf\n";
+    assert_eq!(items(&theatre, saved, file), expected);
     let mapped = json!({ "kind": "orders", "columns": "barcode:1,event_date:B,seat:3,price:4,name:5" });
     for header in ["", "Kod,Dzień,Miejsce,Cena,Klient\n"] {
         let file = format!("{header}4711,02/03/2027,B7,19.99,Zoë Groß\n");
