@@ -27,7 +27,9 @@ fn rules_can_be_read_and_written_back() {
 #[test]
 fn waiting_room_settings_accept_both_names() {
     let node = TestNode::start();
-    for (ttl, max_active) in [("pass_ttl_s", "max_active"), ("pass_life_s", "at_the_desk")] {
+    for (ttl, max_active) in
+        [("pass_ttl_s", "max_active"), ("pass_life_s", "at_the_desk_max"), ("pass_ttl_s", "at_the_desk")]
+    {
         let queue = format!("/v1/events/{}/queue", node.add_event(OPERA));
         let wait_for_limit = |limit: u32| {
             until("the waiting room has the settings", || {

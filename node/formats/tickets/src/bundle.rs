@@ -99,6 +99,7 @@ pub struct Way(#[serde(with = "WayFields")] pub check_in::EntryRule);
 /// An entry rule. A scanner must not ignore unknown conditions, or it would admit too many people.
 #[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(remote = "check_in::EntryRule", deny_unknown_fields)]
+#[schemars(rename = "Way")]
 struct WayFields {
     types: Vec<String>,
     sections: Vec<u16>,

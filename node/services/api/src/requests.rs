@@ -65,14 +65,14 @@ pub use self::waiting_room::{
 
 const TEXT_CHARS_MAX: usize = 200;
 
-/// Lists a field of a request's schema a second time, under the name that responses give it.
+/// Lists a field of a request's schema a second time, under another name that requests accept.
 fn also_named(field: &'static str, alias: &'static str) -> impl FnMut(&mut Schema) {
     move |schema| {
         let fields = schema.get_mut("properties").and_then(Value::as_object_mut);
         if let Some(fields) = fields
             && let Some(mut copy) = fields.get(field).cloned()
         {
-            copy["description"] = format!("The name of `{field}` in responses.").into();
+            copy["description"] = format!("Another name for `{field}`.").into();
             fields.insert(alias.to_owned(), copy);
         }
     }

@@ -66,6 +66,7 @@ struct CounterLine {
 
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(transform = super::also_named("email", "mail"))]
 pub struct CounterOrder {
     hold_id: String,
     /// How the buyer paid, such as cash or the number of a card receipt.

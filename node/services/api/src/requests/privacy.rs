@@ -36,6 +36,7 @@ struct ChangeTerm {
 /// A person, identified by exactly one of subject, email, phone, document, entry and name.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
+#[schemars(transform = super::also_named("email", "mail"))]
 pub struct SubjectQuery {
     /// Only data from this partner. 0 means in-house sales. Required with `subject`.
     partner_id: Option<u32>,

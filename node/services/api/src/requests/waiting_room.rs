@@ -25,6 +25,7 @@ use crate::problem::Problem;
 #[serde(deny_unknown_fields)]
 #[schemars(rename = "ArmQueue")]
 #[schemars(transform = super::also_named("pass_ttl_s", "pass_life_s"))]
+#[schemars(transform = super::also_named("max_active", "at_the_desk_max"))]
 #[schemars(transform = super::also_named("max_active", "at_the_desk"))]
 pub struct EnableQueue {
     /// When visitors can start to join (RFC 3339). At `opens_at` the lobby closes and admission starts.
@@ -42,9 +43,9 @@ pub struct EnableQueue {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_minute: Option<u32>,
     /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted. Also accepted as
-    /// `at_the_desk`.
+    /// `at_the_desk_max`, as in responses, and as `at_the_desk`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[serde(alias = "at_the_desk")]
+    #[serde(alias = "at_the_desk_max", alias = "at_the_desk")]
     pub max_active: Option<u32>,
     /// Admission slows down when the 99th percentile of hold latency exceeds this many milliseconds.
     #[serde(default = "EnableQueue::default_hold_ms")]
@@ -139,6 +140,7 @@ impl NewRoom {
 /// The settings that can change while visitors wait. A request replaces all of them.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
+#[schemars(transform = super::also_named("max_active", "at_the_desk_max"))]
 #[schemars(transform = super::also_named("max_active", "at_the_desk"))]
 pub struct QueueSettings {
     /// Stops admitting visitors.
@@ -148,8 +150,8 @@ pub struct QueueSettings {
     /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     pub per_minute: Option<u32>,
     /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted. Also accepted as
-    /// `at_the_desk`.
-    #[serde(alias = "at_the_desk")]
+    /// `at_the_desk_max`, as in responses, and as `at_the_desk`.
+    #[serde(alias = "at_the_desk_max", alias = "at_the_desk")]
     pub max_active: Option<u32>,
     pub hold_ms: u32,
     /// The weight of each lane. Empty leaves the weights unchanged.
