@@ -99,6 +99,7 @@ fn migration_waits_for_every_node_unless_one_is_declared_lost() {
             assert_eq!(call("POST", path).status, 409, "{path}");
         }
         assert_eq!(call("POST", "/v1/upgrade/finish?without=three").status, 400);
+        assert_eq!(call("POST", "/v1/upgrade/finish?without=9").status, 404);
         assert_eq!(call("GET", "/v1/upgrade").json()["log_level"], level::FIRST);
 
         wait("the level rises", || call("POST", "/v1/upgrade/finish?without=3").status == 200);

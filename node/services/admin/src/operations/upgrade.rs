@@ -76,6 +76,9 @@ impl Admin {
     /// Raises the log level. A migration, which otherwise starts by itself, does not wait for the `lost` nodes.
     pub async fn raise_level(&self, lost: &BTreeSet<u64>) -> Answer<Upgrade> {
         let cluster = &self.parts.cluster;
+        if let Some(node_id) = lost.iter().find(|it| !self.is_member(**it)) {
+            return Err(Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into());
+        }
         let raised = if self.map().log_level() < level::SERVED {
             cluster.migrate_without(lost).await.map(|()| level::SERVED)
         } else {
