@@ -134,7 +134,10 @@ fn assert_goes_back(release: Release, name: &str) {
     fixture.player.program = release.program();
     fixture.restart();
     assert_eq!(read_upgrade(&fixture, 0)["log_level"], recorded_level(&fixture.recording));
+    // The fixture's recording has today's names for routes and policy keys.
+    let renamed = std::mem::replace(&mut fixture.recording, release.json(&format!("{name}.json")));
     assert_recorded_responses(&fixture);
+    fixture.recording = renamed;
 
     fixture.player.program = ONSALE.into();
     fixture.restart();
