@@ -110,7 +110,14 @@ fn parse_errors_have_line_key_and_reason() {
     assert!(read_error("[raft]\nheartbeat_ms = \n").starts_with("line 2: raft.heartbeat_ms: "));
     assert!(read_error("[rafts]\nheartbeat_ms = 5\n").starts_with("line 1: rafts: unknown field"));
     assert!(read_error("\u{1}\u{2}").starts_with("line 1: "));
-    assert!(read_error("\u{0}\u{1}").contains("line 1 has a zero byte"));
+}
+
+#[test]
+fn file_that_is_not_text_is_refused_with_the_cause() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(file.path(), [0, 1]).unwrap();
+    let error = anyhow::Error::from(Config::read(file.path()).unwrap_err());
+    assert!(format!("{error:#}").contains("cannot be read: line 1 has a zero byte"), "{error:#}");
 }
 
 #[test]
