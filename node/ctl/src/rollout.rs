@@ -64,6 +64,7 @@ struct Runner {
 }
 
 pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
+    require_served_level(client)?;
     let alerts = args.prometheus.as_deref();
     let alerts = alerts.map(|url| Alerts::new(url, &args.ignore_alert));
     let mut runner =
@@ -88,6 +89,20 @@ pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
     Ok(output.unchanged_if(restarted.is_empty(), "no node needed a restart"))
 }
 
+/// Asks for nothing but the level, because an older release lacks other routes and fields.
+fn require_served_level(client: &Client) -> anyhow::Result<()> {
+    let nodes: serde_json::Value = client.get("/v1/nodes")?;
+    ensure!(
+        nodes["log_level"].as_u64() >= Some(level::SERVED.into()),
+        "the cluster's log level is below {}, so an upgraded node would not serve. If every node runs {}, run \
+         `onsale ctl upgrade finish` first. Otherwise stop all nodes, install this version, and start them, which \
+         migrates the data",
+        level::SERVED,
+        level::first_release(level::SERVED)
+    );
+    Ok(())
+}
+
 impl Runner {
     fn poll(&mut self) -> anyhow::Result<Health> {
         let mut health = Health::from_sample(&self.poller.poll()?);
@@ -110,14 +125,6 @@ impl Runner {
         if let Some(unknown) = nodes.iter().find(|id| health.node(**id).is_none()) {
             bail!("there is no node {unknown}. List nodes with `onsale ctl nodes list`");
         }
-        ensure!(
-            health.log_level >= level::SERVED,
-            "the cluster's log level is below {}, so an upgraded node would not serve. If every node runs {}, run \
-             `onsale ctl upgrade finish` first. Otherwise stop all nodes, install this version, and start them, which \
-             migrates the data",
-            level::SERVED,
-            level::first_release(level::SERVED)
-        );
         // The log level is the version of the replicated log's format, which older releases cannot read.
         let oldest: Version = level::first_release(health.log_level).parse()?;
         ensure!(
