@@ -155,7 +155,10 @@ impl Staff {
             let call = ApiCall::anonymous(method, path)
                 .header("authorization", &format!("Bearer {}", self.key))
                 .header("idempotency-key", &key);
-            Some(call.bytes(body).send_to(&self.address)).filter(|it| it.status < 502)
+            let reply = call.bytes(body).send_to(&self.address);
+            // A till cannot be closed while one of its events has no leader.
+            let is_delayed = reply.status == 409 && reply.json()["retry_after_ms"].is_u64();
+            (reply.status < 502 && !is_delayed).then_some(reply)
         });
         assert!(reply.status < 300, "{method} {path}: {}", reply.text());
         reply
