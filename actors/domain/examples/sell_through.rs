@@ -10,6 +10,7 @@
 //! Best-available seating is measured at log levels (rule versions) 1 and 2. Level 2 seats the pieces of a split party
 //! near each other.
 
+// The purity lints are meant for the library, not for an example that prints its results.
 #![allow(clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::time::Instant;

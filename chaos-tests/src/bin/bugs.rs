@@ -168,7 +168,7 @@ mod search {
             "false_alarms": false_positives,
             "table": rows,
         });
-        println!("{found} of {bugs} found, median {} seeds, {false_positives} false alarms", report["median_seeds"]);
+        println!("{found} of {bugs} found, median {} seeds, {false_positives} false positives", report["median_seeds"]);
         if let Some(path) = &args.json
             && let Err(error) = std::fs::write(path, format!("{report:#}\n"))
         {

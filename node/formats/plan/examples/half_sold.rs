@@ -6,6 +6,7 @@
 //! available seats until 90% are sold. A party is split if a member sits more than a row away from the others.
 //! Distances are in seat widths. An orphan is an available seat with no available neighbour in its row.
 
+// The purity lints are meant for the library, not for an example that prints its results.
 #![allow(clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
 use std::fmt::Write as _;
