@@ -36,9 +36,8 @@ debian() {
 }
 
 need_npm() {
-  command -v npm >/dev/null || debian npm
-  printf '%s\n' v20.19 "$(node --version)" | sort --check=quiet --version-sort && return
-  echo "Node.js $(node --version) is too old for the linters and the browser tests: install 20.19 or later" >&2
+  command -v npm >/dev/null && printf '%s\n' v26 "$(node --version)" | sort --check=quiet --version-sort && return
+  echo "the linters and the browser tests need Node.js 26 or later, with npm" >&2
   return 1
 }
 
