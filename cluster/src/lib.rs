@@ -40,7 +40,6 @@ pub mod production;
 mod replica;
 mod responder;
 pub mod restore;
-mod runtime;
 pub mod seeded;
 mod snapshot;
 pub mod socket;

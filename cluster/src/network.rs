@@ -36,8 +36,8 @@ use openraft::AsyncRuntime;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
 use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, SnapshotResponse, StreamAppendError, StreamAppendResult,
-    TransferLeaderRequest, VoteRequest, VoteResponse,
+    AppendEntriesRequest, AppendError, AppendResult as RaftAppendResult, SnapshotResponse, TransferLeaderRequest,
+    VoteRequest, VoteResponse,
 };
 
 use crate::data_dir::Identity;
@@ -52,7 +52,7 @@ use pace::{Acknowledged, Paced, SpareFollower};
 use peers::{PeerLink, Peers};
 use rivals::Rivals;
 
-type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, NodeId, Peer, SnapshotFile>;
+type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, crate::types::Membership, SnapshotFile>;
 
 /// Creates the clients for one group's remote replicas.
 pub(crate) struct Network<R> {
@@ -158,7 +158,7 @@ impl<R: AsyncRuntime> Client<R> {
         let request = wire::encode_ballot(&Ballot {
             vote: request.vote,
             last_log_id: request.last_log_id,
-            leadership_transfer: request.leadership_transfer,
+            leadership_transfer: request.leadership_transfer_from.is_some(),
         });
         match self.call(wrap(request)).await? {
             Response::Vote(response) | Response::PreVote(response) => {
@@ -181,22 +181,15 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
         &mut self,
         request: AppendEntriesRequest<Types<R>>,
         _option: RPCOption,
-    ) -> Result<AppendEntriesResponse<Types<R>>, RPCError<Types<R>>> {
-        Ok(match self.append(untyped(request)).await? {
-            Ok(matching) => AppendEntriesResponse::PartialSuccess(matching),
-            Err(AppendRefused::Conflict(_)) => AppendEntriesResponse::Conflict,
-            Err(AppendRefused::HigherVote(vote)) => AppendEntriesResponse::HigherVote(vote),
-        })
+    ) -> Result<RaftAppendResult<Types<R>>, RPCError<Types<R>>> {
+        self.append(untyped(request)).await.map(typed_result)
     }
 
     fn stream_append<'s, S>(
         &'s mut self,
         input: S,
         _option: RPCOption,
-    ) -> BoxFuture<
-        's,
-        Result<BoxStream<'s, Result<StreamAppendResult<Types<R>>, RPCError<Types<R>>>>, RPCError<Types<R>>>,
-    >
+    ) -> BoxFuture<'s, Result<BoxStream<'s, Result<RaftAppendResult<Types<R>>, RPCError<Types<R>>>>, RPCError<Types<R>>>>
     where
         S: Stream<Item = AppendEntriesRequest<Types<R>>> + Send + Unpin + 'static,
     {
@@ -204,7 +197,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
             if self.kind == Kind::Heartbeat {
                 let client = &*self;
                 let responses = input
-                    .then(move |request| async move { client.heartbeat(untyped(request)).await.map(stream_result) });
+                    .then(move |request| async move { client.heartbeat(untyped(request)).await.map(typed_result) });
                 return Ok(responses.boxed());
             }
             let lane = &self.link.log;
@@ -221,7 +214,7 @@ impl<R: AsyncRuntime> RaftNetworkV2<Types<R>> for Client<R> {
                 if let Ok(Ok(matching)) = response {
                     acknowledged.set(matching);
                 }
-                response.map(stream_result).map_err(rpc_error)
+                response.map(typed_result).map_err(rpc_error)
             });
             Ok(responses.boxed())
         })
@@ -315,10 +308,10 @@ fn untyped<R: AsyncRuntime>(request: AppendEntriesRequest<Types<R>>) -> Append {
     }
 }
 
-fn stream_result<R: AsyncRuntime>(appended: AppendResult) -> StreamAppendResult<Types<R>> {
+fn typed_result<R: AsyncRuntime>(appended: AppendResult) -> RaftAppendResult<Types<R>> {
     appended.map_err(|refusal| match refusal {
-        AppendRefused::Conflict(at) => StreamAppendError::Conflict::<Types<R>>(at),
-        AppendRefused::HigherVote(vote) => StreamAppendError::HigherVote(vote),
+        AppendRefused::Conflict(log_id) => AppendError::<Types<R>>::Conflict { log_id, hint: None },
+        AppendRefused::HigherVote(vote) => AppendError::HigherVote(vote),
     })
 }
 

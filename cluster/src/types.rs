@@ -58,11 +58,11 @@ pub type LeaderId = openraft::impls::leader_id_std::LeaderId<Term, NodeId>;
 pub type CommittedLeaderId = <LeaderId as openraft::vote::RaftLeaderId>::Committed;
 pub type LogId = openraft::LogId<CommittedLeaderId>;
 pub type Vote = openraft::impls::Vote<LeaderId>;
-pub type EntryPayload = openraft::EntryPayload<Payload, NodeId, Peer>;
+pub type EntryPayload = openraft::EntryPayload<Payload, Membership>;
 pub type Entry = openraft::Entry<CommittedLeaderId, EntryPayload>;
 pub type Membership = openraft::Membership<NodeId, Peer>;
-pub(crate) type SnapshotMeta = openraft::storage::SnapshotMeta<CommittedLeaderId, NodeId, Peer>;
-pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId, NodeId, Peer>;
+pub(crate) type SnapshotMeta = openraft::storage::SnapshotMeta<CommittedLeaderId, Membership>;
+pub type StoredMembership = openraft::StoredMembership<CommittedLeaderId, Membership>;
 
 impl<R: AsyncRuntime> openraft::RaftTypeConfig for Types<R> {
     type D = Payload;
@@ -72,6 +72,8 @@ impl<R: AsyncRuntime> openraft::RaftTypeConfig for Types<R> {
     type Term = Term;
     type LeaderId = LeaderId;
     type Vote = Vote;
+    type Membership = Membership;
+    type MembershipEdit = openraft::ChangeMembers<NodeId, Peer>;
     type Payload = EntryPayload;
     type Entry = Entry;
     type AsyncRuntime = R;

@@ -1,7 +1,7 @@
 # From the repository's root: docker build -f config/deploy/Dockerfile -t onsale:0.4.0 .
 
 # Both images must use the same Debian release, so that the program finds the glibc that it was built with.
-ARG BUILD_IMAGE=rust:1.95.0-bookworm
+ARG BUILD_IMAGE=rust:1.100.1-bookworm
 ARG RUN_IMAGE=gcr.io/distroless/cc-debian12:nonroot
 
 FROM ${BUILD_IMAGE} AS build

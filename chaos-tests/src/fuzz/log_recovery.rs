@@ -141,7 +141,7 @@ fn repair_files(files: &mut BTreeMap<u64, Vec<u8>>) {
     }
     // A mark has a batch's chained checksum at byte 4, its sequence number at 16, and its own checksum at 28.
     let mark = files.get_mut(&0).map_or(&mut [][..], Vec::as_mut_slice);
-    for sector in mark.chunks_exact_mut(SECTOR) {
+    for sector in mark.as_chunks_mut::<SECTOR>().0 {
         if sector.starts_with(b"MARK") {
             if let Some(chain) = chains.get(&Some(u64_at(sector, 16))) {
                 sector[4..8].copy_from_slice(&chain.to_le_bytes());
@@ -161,7 +161,7 @@ fn repair_batch(segment: u64, bytes: &mut [u8], chain: &mut u32, sequence: &mut 
     let len = u32_at(bytes, 16) as usize;
     let sectors = (BATCH_HEADER + len).div_ceil(DATA);
     let raw = bytes.get_mut(..sectors * SECTOR)?;
-    let payloads = raw.chunks_exact(SECTOR).flat_map(|sector| &sector[..DATA]);
+    let payloads = raw.as_chunks::<SECTOR>().0.iter().flat_map(|sector| &sector[..DATA]);
     let mut data: Vec<u8> = payloads.copied().collect();
     let current = match *sequence {
         Some(last) => u64::wrapping_add(last, 1),
@@ -183,7 +183,7 @@ fn repair_batch(segment: u64, bytes: &mut [u8], chain: &mut u32, sequence: &mut 
         at = body_end;
     }
     // Write the data back into its sectors, each with its stamp.
-    let pairs = raw.chunks_exact_mut(SECTOR).zip(data.chunks_exact(DATA));
+    let pairs = raw.as_chunks_mut::<SECTOR>().0.iter_mut().zip(data.as_chunks::<DATA>().0);
     for (at, (sector, data)) in pairs.enumerate() {
         sector[..DATA].copy_from_slice(data);
         sector[DATA..].copy_from_slice(&stamp(segment, current, at as u64).to_le_bytes());

@@ -196,8 +196,8 @@ impl Injector {
                 faults.count(Fault::Lag);
                 self.resume_at[at] = harness.len() + self.rng.random_range(1..400);
             }
-            for replica in 0..plan.replicas {
-                if self.resume_at[replica] <= harness.len() {
+            for (replica, resume_at) in self.resume_at.iter().enumerate().take(plan.replicas) {
+                if *resume_at <= harness.len() {
                     let entries = usize::MAX;
                     harness.step(Event::Advance { replica, entries })?;
                 }

@@ -78,7 +78,7 @@ impl Batch {
         }
         self.pending = pending;
         self.bytes.resize(self.file_len(), 0);
-        for (at, sector) in self.bytes.chunks_exact_mut(SECTOR).enumerate() {
+        for (at, sector) in self.bytes.as_chunks_mut::<SECTOR>().0.iter_mut().enumerate() {
             let stamp = stamp(self.segment, self.sequence, at);
             sector[SECTOR_DATA_LEN..].copy_from_slice(&stamp.to_le_bytes());
         }

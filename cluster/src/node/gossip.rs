@@ -250,7 +250,7 @@ impl Node {
         let mut applied = BTreeMap::new();
         let mut step_down = StepDown::default();
         tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
-        for round in 0_u64.. {
+        for round in 0..=u64::MAX {
             tick.tick().await;
             let others = self.members_among(self.other_nodes());
             self.digest_idle_groups(round, &mut applied).await;

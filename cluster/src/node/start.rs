@@ -32,7 +32,6 @@ use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
 use crate::network::server::PeerServer;
 use crate::replica::{self, ReplicaContext, ReplicaStartFailure};
-use crate::runtime::AlignedRuntime;
 use crate::snapshot::SnapshotStore;
 use crate::types::ROOT_GROUP;
 
@@ -85,7 +84,7 @@ impl Cluster {
         services: Routes,
         registry: &Registry,
     ) -> ClusterStart<'_> {
-        Self::start_on::<AlignedRuntime>(config, components, machines, services, registry)
+        Self::start_on::<openraft::impls::TokioRuntime>(config, components, machines, services, registry)
     }
 
     /// Starts on the runtime of the simulation, whose randomness comes from a seed.

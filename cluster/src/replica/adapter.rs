@@ -20,13 +20,13 @@ use crate::machine::{Captured, Committed, Machine, MachineError};
 use crate::metrics::GroupMetrics;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{
-    CommittedLeaderId, EntryPayload, GroupId, LogId, NodeId, Payload, Peer, SnapshotMeta, StoredMembership, Term, Types,
+    CommittedLeaderId, EntryPayload, GroupId, LogId, Payload, SnapshotMeta, StoredMembership, Term, Types,
 };
 
 /// How long to wait before a snapshot that could not be written is tried again.
 const SAVE_RETRY: Duration = Duration::from_secs(1);
 
-type Snapshot = openraft::Snapshot<CommittedLeaderId, NodeId, Peer, SnapshotFile>;
+type Snapshot = openraft::Snapshot<CommittedLeaderId, crate::types::Membership, SnapshotFile>;
 
 /// The adapter's state that the rest of the replica can read.
 pub(crate) struct Progress {

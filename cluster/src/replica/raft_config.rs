@@ -34,7 +34,7 @@ pub(crate) fn build(config: &Config) -> Result<openraft::Config, ConfigError> {
         max_in_snapshot_log_to_keep: u64::MAX,
         max_payload_entries: PAYLOAD_ENTRIES_MAX,
         install_snapshot_timeout: 120_000,
-        api_batch_linger_ms: 0,
+        api_batch_linger_ms: Some(0),
         api_channel_size: Some(4_096),
         notification_channel_size: Some(4_096),
         state_machine_channel_size: Some(64),

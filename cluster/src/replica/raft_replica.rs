@@ -8,10 +8,7 @@ use async_trait::async_trait;
 use futures::stream::{BoxStream, StreamExt};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, InitializeError, RaftError};
-use openraft::raft::{
-    AppendEntriesRequest, AppendEntriesResponse, StreamAppendError, StreamAppendResult, TransferLeaderRequest,
-    VoteRequest, VoteResponse,
-};
+use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
 use openraft::{AsyncRuntime, ChangeMembers};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -39,10 +36,10 @@ use crate::group::Group;
 use crate::log::Log;
 use crate::machine::Machine;
 use crate::metrics::ClusterMetrics;
+use crate::network::Network;
 use crate::network::heartbeat_acks::HeartbeatAcks;
 use crate::network::peers::Peers;
 use crate::network::rivals::Rivals;
-use crate::network::{Network, last_id};
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{GroupId, LogId, Membership, NodeId, Peer, SnapshotMeta, Types, Vote};
 use crate::wire::{Append, AppendRefused, AppendResult, Ballot, BallotResult};
@@ -316,8 +313,6 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
     }
 
     async fn append(&self, append: Append) -> Result<AppendResult, String> {
-        let last = last_id(&append);
-        let previous = append.prev_log_id;
         let (sender, committed, at) = (append.vote.leader_id, append.leader_commit, Instant::now());
         let request = to_append_request::<R>(append);
         let response = self.raft.append_entries(request).await;
@@ -325,22 +320,19 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         // A new leader knows what is committed only once it has committed an entry of its own.
         if let Some(committed) = committed
             && committed.committed_leader_id().term == sender.term
-            && !matches!(response, AppendEntriesResponse::HigherVote(_))
+            && !matches!(response, Err(AppendError::HigherVote(_)))
         {
             self.freshness.record_commit(sender.voted_for, committed.index, at);
         }
-        // Openraft's conversion assumes that a conflict has a previous log ID.
-        if matches!(response, AppendEntriesResponse::Conflict) && previous.is_none() {
-            return Err("a conflict before the first entry".into());
-        }
-        Ok(from_append_result(response.into_stream_result(previous, last)))
+        Ok(from_append_result(response))
     }
 
     async fn vote(&self, ballot: Ballot) -> Result<BallotResult, String> {
         if !self.candidacy.may_vote() {
             return Err(NO_VOTE.into());
         }
-        let response = self.raft.vote(to_vote_request::<R>(ballot)).await;
+        let own_vote = self.raft.metrics().borrow_watched().vote;
+        let response = self.raft.vote(to_vote_request::<R>(ballot, own_vote)).await;
         response.map(from_vote_response).map_err(|error| error.to_string())
     }
 
@@ -349,7 +341,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
             return Err(NO_VOTE.into());
         }
         let (candidate, candidate_last) = (ballot.vote.leader_id.voted_for, ballot.last_log_id);
-        let response = self.raft.pre_vote(to_vote_request::<R>(ballot)).await;
+        let response = self.raft.pre_vote(VoteRequest::new(ballot.vote, ballot.last_log_id)).await;
         let response = response.map(from_vote_response).map_err(|error| error.to_string())?;
         if response.vote.committed && self.lease.holds(&self.raft).await {
             return Ok(BallotResult { granted: false, ..response });
@@ -495,15 +487,19 @@ fn to_append_request<R: AsyncRuntime>(append: Append) -> AppendEntriesRequest<Ty
     }
 }
 
-fn from_append_result<R: AsyncRuntime>(result: StreamAppendResult<Types<R>>) -> AppendResult {
+fn from_append_result<R: AsyncRuntime>(result: openraft::raft::AppendResult<Types<R>>) -> AppendResult {
     result.map_err(|error| match error {
-        StreamAppendError::Conflict(at) => AppendRefused::Conflict(at),
-        StreamAppendError::HigherVote(vote) => AppendRefused::HigherVote(vote),
+        AppendError::Conflict { log_id, hint: _ } => AppendRefused::Conflict(log_id),
+        AppendError::HigherVote(vote) => AppendRefused::HigherVote(vote),
     })
 }
 
-fn to_vote_request<R: AsyncRuntime>(ballot: Ballot) -> VoteRequest<Types<R>> {
-    VoteRequest { vote: ballot.vote, last_log_id: ballot.last_log_id, leadership_transfer: ballot.leadership_transfer }
+/// A transfer ends only the lease of the leader that asked for it. A term has one leader, and its successor stands in
+/// the next, so the ballot need not name it.
+fn to_vote_request<R: AsyncRuntime>(ballot: Ballot, own_vote: Vote) -> VoteRequest<Types<R>> {
+    let is_next_term = own_vote.leader_id.term.checked_add(1) == Some(ballot.vote.leader_id.term);
+    let leadership_transfer_from = (ballot.leadership_transfer && is_next_term).then_some(own_vote);
+    VoteRequest { vote: ballot.vote, last_log_id: ballot.last_log_id, leadership_transfer_from }
 }
 
 fn from_vote_response<R: AsyncRuntime>(response: VoteResponse<Types<R>>) -> BallotResult {
@@ -516,5 +512,23 @@ fn members_failure<R: AsyncRuntime>(error: RaftError<Types<R>, ClientWriteError<
             MembersFailure::NotLeader { leader: to.leader_id }
         }
         other => MembersFailure::Refused(other.to_string()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use openraft::impls::TokioRuntime;
+
+    use super::*;
+
+    #[test]
+    fn transfer_ends_only_the_lease_of_the_preceding_term() {
+        let own_vote = Vote::new_committed(5, 1);
+        let ended_lease = |term, leadership_transfer| {
+            let ballot = Ballot { vote: Vote::new(term, 2), last_log_id: None, leadership_transfer };
+            to_vote_request::<TokioRuntime>(ballot, own_vote).leadership_transfer_from
+        };
+        assert_eq!(ended_lease(6, true), Some(own_vote));
+        assert_eq!([ended_lease(6, false), ended_lease(5, true), ended_lease(7, true)], [None; 3]);
     }
 }

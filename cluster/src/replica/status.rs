@@ -63,7 +63,7 @@ pub(super) fn from_metrics<R: openraft::AsyncRuntime>(group: GroupId, metrics: &
         snapshot: index(&metrics.snapshot),
         purged: index(&metrics.purged),
         voters: membership.voter_ids().collect(),
-        learners: membership.learner_ids().collect(),
+        learners: membership.non_write_voter_ids().collect(),
         lag: lag
             .filter(|(node, _)| **node != metrics.id)
             .map(|(node, matched)| (*node, last_log.saturating_sub(index(matched))))

@@ -150,7 +150,8 @@ fn import(d: &Draw<'_>) -> Option<()> {
 
 fn import_voucher(d: &Draw<'_>) -> Option<()> {
     let (id, event, home) = (d.id(), d.event, NO_HOME);
-    let card_issuer = Some(d.organiser()?.0.event).filter(|_| d.one_in(2));
+    let organiser = d.organiser()?.0.event;
+    let card_issuer = d.one_in(2).then_some(organiser);
     let (key, amount) = (d.pick([1, id])?, 4_000);
     let items = Arc::new(vec![Item::Voucher { key, amount }]);
     for step in [Step::Begin { event, home }, Step::Stage { batch: 0, items }] {

@@ -152,7 +152,7 @@ impl Nemesis {
 }
 
 fn sectors(bytes: &[u8]) -> impl Iterator<Item = &[u8]> {
-    bytes.chunks_exact(SECTOR)
+    bytes.as_chunks::<SECTOR>().0.iter().map(|sector| &sector[..])
 }
 
 fn failing(call: Call, baseline: Faults) -> Faults {

@@ -163,7 +163,7 @@ impl Shop {
         if !is_own_partner && phase != Phase::Unknown {
             errors.push(format!("is visible to another partner: {place:?}"));
         }
-        let removed_by = Some(place.removal_reason).filter(|_| place.phase() == VisitorPhase::Removed);
+        let removed_by = (place.phase() == VisitorPhase::Removed).then_some(place.removal_reason);
         if removed_by.is_some() && removed_by != record.removal {
             errors.push(format!("was removed without a request: {place:?}"));
         }

@@ -128,7 +128,7 @@ fn seat(seat: &v1::Seat, names: &mut CategoryNames<'_>) -> Seat {
 }
 
 fn standing_area(name: &str, capacity: u32, category: &str, outline: &[f64]) -> Area {
-    let points: Vec<Point> = outline.chunks_exact(2).map(|pair| Point::new(pair[0], pair[1])).collect();
+    let points: Vec<Point> = outline.as_chunks().0.iter().map(|&[x, y]| Point::new(x, y)).collect();
     Area {
         shape: if points.is_empty() { Shape::Text } else { Shape::Polygon { polygon: Polygon { points } } },
         text: Some(Text { text: convention::standing_text(name, capacity, category), ..Text::default() }),
@@ -138,8 +138,7 @@ fn standing_area(name: &str, capacity: u32, category: &str, outline: &[f64]) -> 
 
 fn shape_area(shape: &v1::Shape) -> Area {
     let point = |x: f32, y: f32| Point::new(x.into(), y.into());
-    let corners = shape.outline.chunks_exact(2);
-    let points: Vec<Point> = corners.map(|pair| point(pair[0], pair[1])).collect();
+    let points: Vec<Point> = shape.outline.as_chunks().0.iter().map(|&[x, y]| point(x, y)).collect();
     let mut text = Text { text: shape.label.clone(), ..Text::default() };
     let mut area = Area::default();
     if points.is_empty() {

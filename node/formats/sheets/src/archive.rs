@@ -32,7 +32,7 @@ pub(crate) enum Tag<'a> {
 impl<'a> Archive<'a> {
     pub fn open(file: &'a [u8]) -> io::Result<Self> {
         let zip = ZipArchive::new(Cursor::new(file)).map_err(damaged)?;
-        let parts = (0..zip.len()).filter_map(|at| Some((part_key(zip.name_for_index(at)?), at)));
+        let parts = (0..zip.len()).filter_map(|at| Some((part_key(&zip.name_for_index(at)?.ok()?), at)));
         Ok(Archive { parts: parts.collect(), zip, bytes_left: UNPACKED_BYTES_MAX })
     }
 

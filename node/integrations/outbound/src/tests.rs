@@ -1,9 +1,8 @@
 //! Checks each destination's rules against mock servers on the loopback interface.
 
-use std::io::Write as _;
 use std::net::TcpListener;
 
-use onsale_mocks::http::{Request, respond_with, serve};
+use onsale_mocks::http::{respond_with, serve};
 use ureq::unversioned::resolver::DefaultResolver;
 
 use super::Destination::*;
@@ -11,14 +10,11 @@ use super::*;
 
 /// Starts a server that also acts as a proxy, and returns its URL. It answers with its name and the request's headers.
 fn mock(name: &'static str) -> String {
-    let address = serve(move |mut request, mut stream| {
-        if request.method == "CONNECT" {
-            stream.write_all(b"HTTP/1.1 200 OK\r\n\r\n")?;
-            request = Request::read(stream)?;
-        }
-        let status = match request.path() {
-            "/moved" => "302 Found\r\nlocation: /",
-            "/missing" => "404 Not Found",
+    let address = serve(move |request, stream| {
+        // A proxy receives the whole URL.
+        let status = match request.path().rsplit('/').next().unwrap() {
+            "moved" => "302 Found\r\nlocation: /",
+            "missing" => "404 Not Found",
             _ => "200 OK",
         };
         let head = format!("{status}\r\nconnection: close");

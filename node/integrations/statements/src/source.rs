@@ -55,7 +55,7 @@ pub fn unpack(mut file: impl BufRead + Seek, context: &mut Context<'_>) -> io::R
 
 fn unzip(file: impl Read + Seek, context: &mut Context<'_>) -> io::Result<bool> {
     let mut archive = zip::ZipArchive::new(file)?;
-    if archive.file_names().any(onsale_sheets::is_workbook_part) {
+    if archive.file_names().flatten().any(|name| onsale_sheets::is_workbook_part(&name)) {
         let mut file = archive.into_inner();
         file.rewind()?;
         return read_workbook(file, context);

@@ -43,7 +43,7 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
 
     pub fn push(&mut self, part: usize, record: &T) -> io::Result<()> {
         self.buffer.clear();
-        self.buffer = postcard::to_extend(record, std::mem::take(&mut self.buffer)).map_err(invalid)?;
+        postcard::to_extend(record, &mut self.buffer).map_err(invalid)?;
         let Part { chunks, tail } = &mut self.parts[part];
         if tail.len() + self.buffer.len() > CHUNK_BYTES {
             chunks.push((self.file.seek(SeekFrom::End(0))?, tail.len()));
@@ -90,6 +90,6 @@ impl<T: Serialize + DeserializeOwned> Spill<T> {
     }
 }
 
-fn invalid(cause: postcard::Error) -> io::Error {
+fn invalid(cause: impl std::fmt::Display) -> io::Error {
     io::Error::other(cause.to_string())
 }

@@ -92,7 +92,7 @@ mod tests {
             ("10.0.0.1", "2001:db8::1", "2001:db8::2"),
         ] {
             let mut headers = HeaderMap::new();
-            headers.insert("x-forwarded-for", forwarded.parse().unwrap());
+            headers.insert("x-forwarded-for", forwarded.as_bytes().try_into().unwrap());
             let found = client(peer.parse().unwrap(), &headers, &["10.0.0.0/8".parse().unwrap()]);
             assert_eq!(key(found), key(expected.parse().unwrap()), "{forwarded}");
         }

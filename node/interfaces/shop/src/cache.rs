@@ -27,7 +27,9 @@ pub type Load<'a> = BoxFuture<'a, Result<(Value, usize), Error>>;
 
 /// Encodes a key, so that different values of one type never have the same bytes.
 pub fn key(parts: &impl serde::Serialize) -> Vec<u8> {
-    postcard::to_extend(parts, Vec::with_capacity(96)).expect("keys are plain data")
+    let mut key = Vec::with_capacity(96);
+    postcard::to_extend(parts, &mut key).expect("keys are plain data");
+    key
 }
 
 pub struct Cache {

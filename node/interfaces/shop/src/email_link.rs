@@ -75,7 +75,7 @@ pub fn renew(path: &str, secrets: &[Vec<u8>], target: Option<Target>) -> Option<
 }
 
 fn seal(keys: &Keys, purpose: &str, link: &impl Serialize) -> Option<String> {
-    let value: Vec<u8> = postcard::to_extend(link, Vec::new()).ok()?;
+    let value = postcard::to_vec(link).ok()?;
     Some(keys.seal(purpose, &value, u64::MAX))
 }
 

@@ -114,7 +114,7 @@ impl RequestTokens {
     ) -> String {
         let mut content: Vec<u8> = Vec::with_capacity(128);
         content.extend(expires_at_ms.to_be_bytes());
-        let content = postcard::to_extend(value, content).expect("tokens hold plain data");
+        postcard::to_extend(value, &mut content).expect("tokens hold plain data");
         let is_same = |it: &&KnownToken| it.purpose == purpose && it.content == content;
         if let Some(known) = self.0.iter().find(is_same) {
             return known.token.clone();

@@ -103,7 +103,7 @@ fn challenge(host: &Host, token: &str) -> Response {
 fn redirect(origin: &str, target: &str) -> anyhow::Result<Response> {
     let location = format!("{origin}/{}", target.trim_start_matches('/'));
     let mut response = text(StatusCode::PERMANENT_REDIRECT, "");
-    response.headers_mut().insert(header::LOCATION, location.parse()?);
+    response.headers_mut().insert(header::LOCATION, HeaderValue::from_bytes(location.as_bytes())?);
     Ok(response)
 }
 

@@ -8,8 +8,7 @@ use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
 use crate::limit::{OverLimit, RateLimit};
-use argon2::password_hash::{PasswordHash, PasswordHasher as _, PasswordVerifier as _, SaltString};
-use argon2::{Algorithm, Argon2, Params, Version};
+use argon2::{Algorithm, Argon2, Params, PasswordHasher as _, PasswordVerifier as _, Version};
 
 /// The allowed length of a password.
 pub const LEN: std::ops::RangeInclusive<usize> = 10..=200;
@@ -41,14 +40,12 @@ fn argon2() -> Argon2<'static> {
 /// Returns a PHC string, which includes the salt and parameters.
 fn hash(password: &str, salt: [u8; 16]) -> anyhow::Result<String> {
     let failed = |error: argon2::password_hash::Error| anyhow::anyhow!("the password cannot be hashed: {error}");
-    let salt = SaltString::encode_b64(&salt).map_err(failed)?;
-    let hash = argon2().hash_password(password.as_bytes(), &salt).map_err(failed)?;
+    let hash = argon2().hash_password_with_salt(password.as_bytes(), &salt).map_err(failed)?;
     Ok(hash.to_string())
 }
 
 fn matches(password: &str, hash: &str) -> bool {
-    let hash = PasswordHash::new(hash);
-    hash.is_ok_and(|hash| argon2().verify_password(password.as_bytes(), &hash).is_ok())
+    argon2().verify_password(password.as_bytes(), hash).is_ok()
 }
 
 /// The reason that a password was not processed.
@@ -115,7 +112,7 @@ struct QueueSlot<'a>(&'a AtomicUsize);
 impl<'a> QueueSlot<'a> {
     fn take(waiting: &'a AtomicUsize) -> Option<QueueSlot<'a>> {
         let one_more = |waiting| (waiting < WAITING_MAX).then_some(waiting + 1);
-        let taken = waiting.fetch_update(Ordering::Relaxed, Ordering::Relaxed, one_more);
+        let taken = waiting.try_update(Ordering::Relaxed, Ordering::Relaxed, one_more);
         taken.ok().map(|_| QueueSlot(waiting))
     }
 }
@@ -140,7 +137,7 @@ mod tests {
         assert_eq!(verify("correct horse batterz", Some(hash)).await, Ok(false));
         assert_eq!(verify("", None).await, Ok(false));
         // A malformed dummy would be rejected faster than a real hash.
-        assert!(PasswordHash::new(DUMMY_HASH).is_ok());
+        assert!(argon2::PasswordHash::new(DUMMY_HASH).is_ok());
     }
 
     #[tokio::test]

@@ -49,8 +49,8 @@ pub(super) fn encode(rows: &[StoredRow]) -> Vec<u8> {
 
 /// Returns `None` if the bytes are corrupt.
 pub(super) fn decode(bytes: &[u8]) -> Option<Vec<StoredRow>> {
-    let rows = bytes.chunks_exact(ROW_BYTES);
-    if rows.remainder().is_empty() { rows.map(StoredRow::decode).collect() } else { None }
+    let (rows, []) = bytes.as_chunks::<ROW_BYTES>() else { return None };
+    rows.iter().map(|row| StoredRow::decode(row)).collect()
 }
 
 impl StoredRow {
@@ -211,15 +211,12 @@ impl Meta {
         let [kind] = take(&mut bytes)?;
         let first: [u8; 32] = take(&mut bytes)?;
         let last: [u8; 32] = take(&mut bytes)?;
-        let words = bytes.chunks_exact(8);
-        if bytes.is_empty() || !words.remainder().is_empty() {
-            return None;
-        }
+        let (words @ [_, ..], []) = bytes.as_chunks::<8>() else { return None };
         Some(Meta {
             kind: *ChunkKind::ALL.get(usize::from(kind))?,
             first: SortKey::from_bytes(&first)?,
             last: SortKey::from_bytes(&last)?,
-            filter: words.map(|mut word| take(&mut word).map(u64::from_le_bytes)).collect::<Option<_>>()?,
+            filter: words.iter().copied().map(u64::from_le_bytes).collect(),
         })
     }
 }

@@ -206,7 +206,11 @@ pub struct Runs<'a>(&'a [u8]);
 
 impl Runs<'_> {
     pub fn iter(&self) -> impl Iterator<Item = Run> + '_ {
-        self.0.chunks_exact(8).map(|run| Run { section: u16_at(run, 0), count: u16_at(run, 2), first: u32_at(run, 4) })
+        self.0.as_chunks::<8>().0.iter().map(|run| Run {
+            section: u16_at(run, 0),
+            count: u16_at(run, 2),
+            first: u32_at(run, 4),
+        })
     }
 
     /// Returns the total number of seats.

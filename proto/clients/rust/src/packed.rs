@@ -66,7 +66,7 @@ pub fn read(results: &mut &[u8]) -> Option<(u32, Outcome)> {
                 revision: header.get_u64_le(),
                 log_index: header.get_u64_le(),
                 deadline_ms,
-                seats: result.get(..8 * runs)?.chunks_exact(8).map(run).collect(),
+                seats: result.get(..8 * runs)?.as_chunks::<8>().0.iter().map(|it| run(it)).collect(),
                 ..SessionDone::default()
             })
         }

@@ -289,7 +289,7 @@ mod tests {
         let basket: Basket = postcard::from_bytes(&released).unwrap();
         assert!(basket.id == BasketId::new(7, &[9]));
         let sealed: Sealed = (basket.clone(), vec![basket], Vec::new(), Billing::default(), None);
-        let bytes: Vec<u8> = postcard::to_extend(&sealed, Vec::new()).unwrap();
+        let bytes = postcard::to_vec(&sealed).unwrap();
         assert!(bytes.starts_with(&released));
     }
 

@@ -192,8 +192,8 @@ impl Fixture {
             self.fans.push(Fan {
                 shop: 1 + u16::from(rng.random_bool(0.3)),
                 party: rng.random_range(1..=PASS_TICKETS as u8),
-                choosing_ms: Some(rng.random_range(2_000..40_000)).filter(|_| rng.random_bool(0.9)),
-                favourite: Some(rng.random_range(0..sections)).filter(|_| rng.random_bool(0.15)),
+                choosing_ms: rng.random_bool(0.9).then(|| rng.random_range(2_000..40_000)),
+                favourite: rng.random_bool(0.15).then(|| rng.random_range(0..sections)),
                 paying_ms: rng.random_range(5_000..140_000),
                 roll: rng.random_range(0..100),
                 holds: 0,

@@ -106,7 +106,7 @@ impl<'a> Session<'a> {
             if !is_ending {
                 current_at = Instant::now();
             }
-            let event = Some(&event).filter(|_| !is_ending);
+            let event = (!is_ending).then_some(&event);
             let refill_at = Instant::now() + RECORD_EVERY;
             loop {
                 session.send(event, refill_at).await?;
