@@ -225,6 +225,11 @@ check(
     for (const path of ["tickets", "places", "season", "waitlist", "resale"]) {
       assert.equal((await fetch(url(`/e/${draft}/${path}`))).status, 404, path);
     }
+    const seats = async (path) => (await fetch(new URL(path, url("/")))).status;
+    assert.equal(await seats(`/seats/${live}`), 200);
+    for (const path of [`/seats/${draft}`, `/season-seats/${draft}`, `/season-seats/${live}`]) {
+      assert.equal(await seats(path), 404, path);
+    }
     assert.doesNotMatch(await read(url(`/e/${live}/season`)), /Surprise/);
     assert.doesNotMatch(
       (await fetch(url(`/embed/${draft}`))).headers.get("content-security-policy"),

@@ -225,9 +225,8 @@ async fn seats_file(cx: Context) -> Reply {
     if !cx.query_string().is_empty() {
         return Err(Error::NotFound);
     }
-    let event_id = cx.id("event")?;
-    let sale = offer::load(&cx, event_id).await?;
-    let seats = Availability::load(&cx, event_id, &sale.offer).await?;
+    let sale = offer::from_path(&cx).await?;
+    let seats = Availability::load(&cx, sale.event.event_id, &sale.offer).await?;
     // A page that has an earlier plan cannot read these bits, and reloads itself.
     let response = Response::new("application/octet-stream", seats.to_bytes());
     Ok(response.header("plan-version", &sale.offer.plan_version.to_string()))
