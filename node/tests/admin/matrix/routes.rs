@@ -417,7 +417,7 @@ impl Route {
             (_, "/v1/tills/{till_id}/movements") => json!({ "amount": 1, "note": "Change" }),
             (_, "/v1/tills/{till_id}/close") => json!({ "counted": 1 }),
             (_, "/orders/{order_id}/payout") => {
-                json!({ "amount": node.get(path)["amount"], "method": "cash" })
+                json!({ "amount": node.get(path)["amount"], "method": "cash", "instead_of_partner": true })
             }
             (_, "/v1/halls/{hall_id}") => crate::admin::halls::empty_plan_request(1),
             (_, "/block" | "/unblock") => return SEAT.into(),

@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use futures::FutureExt as _;
 use onsale_api::operation::{Answer, Operator, Refusal};
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use onsale_auth::role::Right;
@@ -57,7 +57,7 @@ pub struct RefundOwed {
     amount: i64,
     /// How the buyer paid.
     method: PaymentMethod,
-    /// Another partner has been asked to pay this refund. Pay it out only if that partner has agreed not to.
+    /// Another partner has been asked to pay this refund, so a payout needs `instead_of_partner`.
     #[serde(default)]
     is_asked_of_partner: bool,
 }
@@ -68,6 +68,9 @@ pub struct PayOutRefund {
     /// The whole refund that is owed, in minor units.
     amount: i64,
     method: PaymentMethod,
+    /// Pays a refund that another partner has been asked to pay. Set it only if that partner has agreed not to.
+    #[serde(default)]
+    instead_of_partner: bool,
 }
 
 /// Lists the refunds owed in all of the caller's events, asking each event's leader.
@@ -188,6 +191,9 @@ pub async fn pay_out(
     body: PayOutRefund,
 ) -> Answer<Applied> {
     let (admin, user, amount) = (&caller.admin, &caller.by, body.amount);
+    if !body.instead_of_partner && payable(caller, event_id, order).await?.is_asked_of_partner {
+        return Err(Problem::new(Reason::Forbidden, onsale_units::message!("till.partner")).into());
+    }
     let tender = current_tender(admin, user, event_id, body.method.into()).await;
     admin.add_house_box_office(user).await?;
     let command = Service::PayOut { order, amount, tender };
