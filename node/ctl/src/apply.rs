@@ -37,7 +37,7 @@ struct Report {
     applied: bool,
 }
 
-pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Output> {
+pub fn run(client: &Client, apply: Apply, as_json: bool) -> anyhow::Result<Output> {
     let Apply { file, yes } = apply;
     if client.has_idempotency_key() {
         bail!(
@@ -47,10 +47,17 @@ pub fn run(client: &Client, apply: Apply) -> anyhow::Result<Output> {
     }
     let client = &client.with_election_retries();
     let desired = file::read(&file)?;
-    if !desired.spec.season.is_empty() {
-        return season::run(client, &file, &desired.spec, yes);
+    let output = if desired.spec.season.is_empty() {
+        apply_one(client, &desired, yes)?
+    } else {
+        season::run(client, &file, &desired.spec, yes)?
+    };
+    let reports = output.json["events"].as_array().map_or(std::slice::from_ref(&output.json), Vec::as_slice);
+    if reports.iter().any(|report| report["applied"] == false) {
+        crate::print(output, as_json)?;
+        bail!("the changes were not applied");
     }
-    apply_one(client, &desired, yes)
+    Ok(output)
 }
 
 fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Result<Output> {
@@ -86,8 +93,6 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Resu
     let plan = format!("{name}:\n  {}{skipped}", report.changes.join("\n  "));
     if !yes && !confirm(&plan)? {
         report.applied = false;
-        // On standard error too, for scripts that discard the output.
-        eprintln!("warning: the changes to {name:?} were NOT applied");
         return Ok(Output::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
     }
     let mut warnings = Vec::new();

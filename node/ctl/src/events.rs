@@ -39,7 +39,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         Events::Capacity { event, section, places, dry_run } => {
             crate::revision::set_capacity(client, event, section, places, dry_run)
         }
-        Events::Apply(apply) => apply::run(client, apply),
+        Events::Apply(apply) => apply::run(client, apply, as_json),
         Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, false),
         Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, false),
         Events::CancelSections { selection, keep_passes, yes: _ } => {

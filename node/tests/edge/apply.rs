@@ -38,12 +38,13 @@ fn file_creates_and_updates_an_event() {
     let file = copy_example(dir.path());
 
     // Without `--yes`, the command only shows a preview.
-    let preview = node.ctl(&["events", "apply", &file]).unwrap();
+    let preview = node.run_ctl(&["events", "apply", &file, "--json"]);
+    let preview: serde_json::Value = serde_json::from_slice(&preview.stdout).unwrap();
     assert_eq!(preview["applied"], false);
     assert!(preview["event_id"].is_null());
     let unconfirmed = node.run_ctl(&["events", "apply", &file]);
-    assert!(unconfirmed.status.success());
-    assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("NOT applied"));
+    assert_eq!(unconfirmed.status.code(), Some(1));
+    assert!(String::from_utf8_lossy(&unconfirmed.stderr).contains("the changes were not applied"));
     let stdout = String::from_utf8_lossy(&unconfirmed.stdout);
     assert!(stdout.contains("Nothing was changed: repeat the command with --yes"));
     assert_eq!(count_events(&node), 0);
