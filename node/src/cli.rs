@@ -5,6 +5,9 @@ use std::io::Write as _;
 use std::process::ExitCode;
 
 use clap::{CommandFactory as _, FromArgMatches as _, Parser, Subcommand};
+// The feature needs these only for the features that they turn on. This keeps Cargo from reporting them as unused.
+#[cfg(feature = "dev")]
+use {criterion as _, proptest as _, stateright as _, turmoil as _};
 
 #[derive(Parser, Debug)]
 #[command(name = "onsale", version, about = "A ticketing backend for high-demand on-sales")]
