@@ -206,7 +206,7 @@ fn count(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> u16 {
 
 /// Reads the ticket types of a rule or fee, sorted.
 pub fn types(value: Option<&Value<'_>>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Vec<u16> {
-    let ids = value.map_or(Vec::new(), |value| condition(value, "to include every ticket type", reader));
+    let ids = value.map_or(Vec::new(), |value| reader.non_empty(value, "to include every ticket type"));
     let types = ids.into_iter().filter_map(|id| ticket_type(id, scope, reader));
     types.collect::<BTreeSet<_>>().into_iter().collect()
 }
@@ -257,24 +257,15 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
     }
 }
 
-/// Reads the list of a condition. An empty one would restrict nothing, so only a stored price list can have it.
-fn condition<'a, 'i>(value: &'a Value<'i>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<&'a Value<'i>> {
-    if !reader.is_stored() && reader.list(value).is_empty() {
-        reader.error(value.span(), format!("the list is empty: add an entry, or remove the key {otherwise}"));
-        return Vec::new();
-    }
-    reader.non_empty(value, otherwise)
-}
-
 /// Reads promo codes or member classes. For an empty list, `otherwise` completes the advice to omit the key.
 fn ids(value: &Value<'_>, otherwise: &str, reader: &mut Reader<'_>) -> Vec<String> {
-    condition(value, otherwise, reader);
+    reader.non_empty(value, otherwise);
     reader.ids(value)
 }
 
 pub fn channels(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Vec<u16> {
     let otherwise = "to include every channel";
-    let values = value.map_or(Vec::new(), |value| condition(value, otherwise, reader));
+    let values = value.map_or(Vec::new(), |value| reader.non_empty(value, otherwise));
     let channels = (values.into_iter()).filter_map(|value| reader.count(value, 0..65_536));
     let mut unique = BTreeSet::new();
     channels.map(|channel| channel as u16).filter(|channel| unique.insert(*channel)).collect()

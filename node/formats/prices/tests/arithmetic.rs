@@ -172,21 +172,13 @@ fn weekday_price_follows_the_slot_of_each_ticket() {
 }
 
 #[test]
-fn empty_condition_is_refused_unless_the_list_is_stored() {
-    let rule = |key| rules(&[format!("kind = 'percent', off = 100, {key} = []")]);
-    let fee = "fee = { name = 'a', amount = 1, channels = [] }".to_owned();
-    for text in ["codes", "members", "types", "channels"].map(rule).into_iter().chain([fee]) {
-        let error = read(&text).expect_err(&text).to_string();
-        assert!(error.starts_with("line 4,") && error.contains("empty"), "{text}: {error}");
-        let stored = PriceList::read_stored(&format!("{HEAD}{text}"), parse_time).expect(&text);
-        assert!(stored.rule_warnings(None, &[])[0].contains("restricts nothing"), "{text}");
-    }
-}
-
-#[test]
 fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
     let percent = |more| rules(&[format!("kind = 'percent', off = 5, {more}")]);
     for (text, cause) in [
+        (percent("codes = []"), "empty"),
+        (percent("members = []"), "empty"),
+        (percent("types = []"), "empty"),
+        (percent("channels = []"), "empty"),
         (percent("codes = 'A1, B2'"), "several entries"),
         (percent("from = 2027-02-01T00:00:00Z, until = 2027-01-01T00:00:00Z"), "never"),
         (percent("types = 'baby', from = 2027-01-01T00:00:00Z"), "during its period"),
@@ -198,6 +190,7 @@ fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
         (rules(&["kind = 'cheapest', group = 2, take = 3"]), "cannot exceed"),
         (rules(&["kind = 'amount', off = 0.99"]) + "step = 0.05", "multiple"),
         ("fee = { name = 'a', amount = 0.99 }\nstep = 0.05".into(), "multiple"),
+        ("fee = { name = 'a', amount = 1, channels = [] }".into(), "empty"),
     ] {
         let error = PriceList::read_strictly(&format!("{HEAD}{text}"), parse_time).expect_err(&text).to_string();
         assert!(error.starts_with("line 4,") && error.contains(cause), "{text}: {error}");
