@@ -67,7 +67,7 @@ fn changes(events: &[AffectedEvent]) -> String {
     }
     if events.iter().any(|event| !event.examined) {
         text += "\n\nAn event is not examined if its sale is frozen or no replica responds in time. It is listed with \
-                 every change that may apply.";
+                 every change that may apply. `onsale ctl events release` unfreezes a sale.";
     }
     text
 }

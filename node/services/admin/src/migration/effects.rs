@@ -58,16 +58,16 @@ fn effects(feature: Feature) -> Vec<Effect> {
             ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
         ],
         SalesGuard => vec![
-            ("It sells tickets that no entry rule admits. So that they stay on sale, its policy has a new rule for the \
-              door `no-entry`. Replace that rule with the right one.",
+            ("It sells tickets that no entry rule admits. So that they stay on sale, the migration adds a rule for \
+              the door `no-entry`, unless the sale is frozen. Give those tickets the right rule, and remove that one.",
              |sale, _| is_selling(sale) && !sale.tickets_without_entry().is_empty()),
             ("A ticket can no longer be sold once its time slot or entry rule has ended.",
              |sale, _| is_selling(sale) && sale.policy().entry.rules.iter().any(|rule| rule.until_ms > 0)),
             ("Resale needs an open sale.", |sale, _| resells(sale)),
         ],
         MisdatedEntryStopsSales => vec![
-            ("Its entry rules end before the event. So that it stays on sale, its policy has a new rule for the door \
-              `no-entry`. Correct the dates, and remove that rule.",
+            ("Its entry rules end before the event. So that it stays on sale, the migration adds a rule for the door \
+              `no-entry`, unless the sale is frozen. Correct the dates, and remove that rule.",
              |sale, entry| is_selling(sale) && is_misdated(sale, entry)),
         ],
         BuyersPerPartner | OldKeysStayUsable | NoSuchSeats | LatestHoldEnding | HouseBoxOffice =>
