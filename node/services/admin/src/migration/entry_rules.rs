@@ -13,7 +13,7 @@ use onsale_domain::check_in::EntryRule;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::policy::{Policy, ROWS_MAX};
-use toml_edit::{Array, DocumentMut, InlineTable, Item};
+use toml_edit::{Array, ArrayOfTables, DocumentMut, InlineTable, Item};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::effects::{is_misdated, is_selling};
@@ -58,11 +58,19 @@ fn missing_rules(sale: &Sale, entry: &SaleEntry) -> Vec<EntryRule> {
 fn add_to_source(source: &str, rules: &[EntryRule], sections: &[&str]) -> Option<String> {
     let mut file: DocumentMut = source.parse().ok()?;
     // `entry` is one table or a list of tables, in either notation.
-    let mut rows = match file.remove("entry").map(Item::into_value) {
-        None => Array::new(),
-        Some(Ok(toml_edit::Value::Array(rows))) => rows,
-        Some(row) => Array::from_iter([row.ok()?]),
-    };
+    let (mut tables, mut rows, mut comment) = (ArrayOfTables::new(), Array::new(), None);
+    match file.remove_entry("entry") {
+        None => {}
+        Some((_, Item::ArrayOfTables(all))) => tables = all,
+        Some((_, Item::Table(table))) if !table.is_dotted() => tables.push(table),
+        Some((key, item)) => {
+            comment = key.leaf_decor().prefix().cloned();
+            match item.into_value().ok()? {
+                toml_edit::Value::Array(all) => rows = all,
+                row => rows.push(row),
+            }
+        }
+    }
     for rule in rules {
         let names = rule.sections.iter().map(|at| sections.get(usize::from(*at)).copied());
         let mut row = InlineTable::new();
@@ -77,7 +85,10 @@ fn add_to_source(source: &str, rules: &[EntryRule], sections: &[&str]) -> Option
         }
         rows.push(row);
     }
-    let tables = Item::Value(rows.into()).into_array_of_tables().ok()?;
+    tables.extend(Item::Value(rows.into()).into_array_of_tables().ok()?);
+    if let Some(comment) = comment {
+        tables.get_mut(0)?.decor_mut().set_prefix(comment);
+    }
     file.insert("entry", Item::ArrayOfTables(tables));
     Some(file.to_string())
 }
@@ -134,6 +145,20 @@ mod tests {
             assert_eq!(file["entry"][0]["sections"].as_str(), Some("Floor"), "{text}");
             assert_eq!(file["entry"][1]["sections"][0].as_str(), Some("Roof"), "{text}");
             assert_eq!(file["entry"][1]["doors"][0].as_str(), Some(DOOR), "{text}");
+        }
+    }
+
+    #[test]
+    fn comments_are_kept() {
+        let rule = EntryRule { doors: vec![DOOR.to_owned()], ..EntryRule::default() };
+        for source in [
+            "# Ours\ntransfer = 'gift'",
+            "# Ours\nentry = { sections = 'Floor' }",
+            "# Ours\n[entry]\nsections = 'Floor'",
+            "[[entry]]\nsections = 'Floor' # Ours",
+        ] {
+            let text = add_to_source(source, std::slice::from_ref(&rule), &[]).unwrap();
+            assert!(text.contains("# Ours") && text.parse::<DocumentMut>().is_ok(), "{text}");
         }
     }
 }
