@@ -1,4 +1,4 @@
-# From the repository's root: docker build -f config/deploy/Dockerfile -t onsale:0.4.0 .
+# From the repository's root: docker build -f config/deploy/Dockerfile -t onsale:0.5.0 .
 
 # Both images must use the same Debian release, so that the program finds the glibc that it was built with.
 ARG BUILD_IMAGE=rust:1.100.1-bookworm

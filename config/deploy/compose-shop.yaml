@@ -1,7 +1,7 @@
 # Adds the shop to compose.yaml. See docs/operator/deploy.md.
 services:
   shop:
-    image: onsale:0.4.0
+    image: onsale:0.5.0
     pull_policy: never
     restart: unless-stopped
     read_only: true

@@ -9,7 +9,7 @@ x-confined: &confined
 
 x-node: &node
   <<: *confined
-  image: onsale:0.4.0
+  image: onsale:0.5.0
   pull_policy: never
   stop_grace_period: 30s
   ulimits:

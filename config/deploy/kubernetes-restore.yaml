@@ -28,7 +28,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: restore
-          image: onsale:0.4.0
+          image: onsale:0.5.0
           # Set --from to the location of the old backup.
           args:
             [restore, --in-place, --from, "s3://tickets/onsale",

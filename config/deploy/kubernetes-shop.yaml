@@ -35,7 +35,7 @@ spec:
         seccompProfile: {type: RuntimeDefault}
       containers:
         - name: shop
-          image: onsale:0.4.0
+          image: onsale:0.5.0
           args:
             - shop
             - --public-url=https://tickets.example

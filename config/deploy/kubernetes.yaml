@@ -101,7 +101,7 @@ spec:
             matchLabels: {app.kubernetes.io/name: onsale}
       containers:
         - name: onsale
-          image: onsale:0.4.0
+          image: onsale:0.5.0
           args: [serve, --config, /etc/onsale/$(POD)/onsale.toml]
           env:
             - name: POD
