@@ -20,7 +20,7 @@ pub const FIRST: Level = 1;
 pub const SERVED: Level = 4;
 
 /// The highest level that this version supports.
-pub const HIGHEST: Level = 4;
+pub const HIGHEST: Level = 5;
 
 // The levels of the features that this crate implements. `actors` asserts that they match `domain::Feature`.
 pub const AUDIT_LOG: Level = 2;
@@ -40,7 +40,8 @@ pub const fn first_release(level: Level) -> &'static str {
         ..=FIRST => "0.1.0",
         2 => "0.2.0",
         3 => "0.3.0",
-        _ => "0.4.0",
+        4 => "0.4.0",
+        _ => "0.5.0",
     }
 }
 

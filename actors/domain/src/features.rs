@@ -137,6 +137,9 @@ features! {
     4 PartnerReferences "A partner's own reference can replace an idempotency key, and finds its order.";
     4 Organisers "Each organiser has an actor, which owns its series, shared codes, halls and cash sessions.";
     4 Customers "An organiser has a record of each customer, across events.";
+
+    // Release 0.5.
+    5 SafeDefaults "A setting that a new event omits has its safe value.";
 }
 
 impl Feature {

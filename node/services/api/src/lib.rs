@@ -11,6 +11,7 @@ pub mod backup;
 pub mod checklist;
 pub mod customers;
 pub mod debt_kind;
+pub mod defaults;
 pub mod feature_flags;
 pub mod forecast;
 pub mod former_routes;

@@ -2,6 +2,7 @@
 //! differently once it is active.
 
 use onsale_api::responses::BehaviourChange;
+use onsale_cluster::level::Level;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::policy::TransferPolicy;
 use onsale_domain::rejection::Phase;
@@ -13,11 +14,10 @@ type Affects = fn(&Sale, &SaleEntry) -> bool;
 /// A description, and the events to which it applies.
 type Effect = (&'static str, Affects);
 
-/// Returns what changes for an event when the log level rises from `level`. Without an event, returns every possible
-/// change.
-pub fn changes(level: u32, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourChange> {
+/// Returns what changes for an event when the log level rises. Without an event, returns every possible change.
+pub fn changes(from: Level, to: Level, event: Option<(&Sale, &SaleEntry)>) -> Vec<BehaviourChange> {
     let mut changes = Vec::new();
-    for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(level)) {
+    for &feature in Feature::ALL.iter().filter(|it| !it.is_active_at(from) && it.is_active_at(to)) {
         for (description, affects) in effects(feature) {
             if event.is_none_or(|(sale, entry)| affects(sale, entry)) {
                 changes.push(BehaviourChange { feature: format!("{feature:?}"), description: description.into() });
@@ -44,6 +44,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         | EmailChanges | CounterSections | ImportedPasses | PlanRevisions | PartnerFeed | PartnerReferences => vec![],
         // Existing events and price lists keep their behaviour.
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
+        SafeDefaults => vec![],
 
         PracticeTransfers => when(|sale, _| {
             let providers = sale.ledger().providers();

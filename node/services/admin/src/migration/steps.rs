@@ -109,7 +109,7 @@ impl Admin {
         let found = match self.router().assigned_replica(SaleId(event_id)) {
             Some(replica) => {
                 let read = replica.peek(move |sale| {
-                    let changes = effects::changes(from_level, Some((sale, &entry)));
+                    let changes = effects::changes(from_level, level::SERVED, Some((sale, &entry)));
                     (changes, !is_guarded && entry_rules::stop_sales(sale, &entry))
                 });
                 read.await.ok()
@@ -117,7 +117,8 @@ impl Admin {
             None => None,
         };
         let examined = found.is_some();
-        let (changes, lacks_entry) = found.unwrap_or_else(|| (effects::changes(from_level, None), false));
+        let (changes, lacks_entry) =
+            found.unwrap_or_else(|| (effects::changes(from_level, level::SERVED, None), false));
         let event = AffectedEvent { event_id, name, examined, changes };
         (event, lacks_entry)
     }

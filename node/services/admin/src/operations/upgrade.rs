@@ -50,7 +50,7 @@ impl Admin {
             let replica = replica.filter(|_| Instant::now() < deadline)?;
             // An archived event's summary is not enough here. Returning `None` for it forces the event to be loaded.
             let read = replica.read_or_cached(
-                move |sale, _| effects::changes(level, Some((sale, &entry))),
+                move |sale, _| effects::changes(level, level::HIGHEST, Some((sale, &entry))),
                 |_: &ArchiveSummary| None,
             );
             read.await.ok()
@@ -60,7 +60,7 @@ impl Admin {
             event_id,
             name,
             examined: changes.is_some(),
-            changes: changes.unwrap_or_else(|| effects::changes(level, None)),
+            changes: changes.unwrap_or_else(|| effects::changes(level, level::HIGHEST, None)),
         }
     }
 
