@@ -140,6 +140,7 @@ features! {
 
     // Release 0.5.
     5 SafeDefaults "A setting that a new event omits has its safe value.";
+    5 EmptyConditions "An empty condition in a stored price list, such as `codes = []`, matches nobody.";
 }
 
 impl Feature {

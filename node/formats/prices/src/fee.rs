@@ -2,10 +2,12 @@
 
 use onsale_domain::price::{Fee, FeePer};
 
+use super::empty::has_empty_list;
 use super::fields::{Reader, Value};
 use super::read::one_of;
 use super::rule::{self, Scope};
 
+/// Returns `None` for an invalid fee, and for one that nobody pays.
 pub fn read(value: &Value<'_>, scope: &Scope<'_>, tax_ppm: u32, reader: &mut Reader<'_>) -> Option<Fee> {
     let mut fields = reader.table(value)?;
     let name = fields.require("name", reader).and_then(|name| reader.text(name));
@@ -38,8 +40,9 @@ pub fn read(value: &Value<'_>, scope: &Scope<'_>, tax_ppm: u32, reader: &mut Rea
             reader.error(value.span(), message);
         }
     }
+    let is_charged = !has_empty_list(&mut fields, &["channels", "types"]);
     fields.finish(reader);
-    Some(fee)
+    is_charged.then_some(fee)
 }
 
 /// Returns whether a fee's amount is a percentage. Earlier releases ignored `%`, so in a stored list an invalid

@@ -228,16 +228,11 @@ impl<'t> Reader<'t> {
         (from_ms, until_ms.unwrap_or(0))
     }
 
-    /// Reads a list, and warns if it is empty, because it then restricts nothing. The warning suggests removing the
-    /// key, and ends with `removal_effect`.
+    /// Reads a list, and warns if it is empty. The warning suggests removing the key, and ends with `removal_effect`.
     pub fn non_empty<'a, 'i>(&mut self, value: &'a Value<'i>, removal_effect: &str) -> Vec<&'a Value<'i>> {
         let values = self.list(value);
         if values.is_empty() {
-            let result = if self.is_strict { "" } else { ", so it restricts nothing" };
-            self.warn(
-                value.span(),
-                format!("the list is empty{result}: add an entry, or remove the key {removal_effect}"),
-            );
+            self.warn(value.span(), format!("the list is empty: add an entry, or remove the key {removal_effect}"));
         }
         values
     }

@@ -11,6 +11,7 @@ use onsale_units::message;
 use onsale_units::text::Names;
 use toml::de::DeTable;
 
+use super::empty::has_empty_list;
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::list::PriceList;
 use super::rule::{self, Scope};
@@ -51,7 +52,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     let currency = currency(&mut fields, reader);
     // `tax_ppm` is the default tax rate in parts per million: 19 % is 190,000.
     let (taxes, tax_ppm) = taxes(fields.get("tax"), reader);
-    let types = ticket_types(&mut fields, tax_ppm, reader);
+    let (types, unsold) = ticket_types(&mut fields, tax_ppm, reader);
     // The floor is the lowest price after discounts.
     let floor = fields.get("floor");
     let prices = fields.require("prices", reader);
@@ -70,7 +71,10 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     };
     let floor = floor.and_then(|floor| scope.discount_amount(floor, reader));
     let floor = floor.unwrap_or(0);
-    let (categories, prices) = categories(prices, &scope, reader);
+    let (categories, mut prices) = categories(prices, &scope, reader);
+    for row in &mut prices {
+        unsold.iter().for_each(|kind| row[*kind] = None);
+    }
     let fees = fees.into_iter();
     let fees = fees.filter_map(|value| fee::read(value, &scope, tax_ppm, reader)).collect();
     let zone = zone.and_then(|value| {
@@ -190,13 +194,14 @@ fn tables<'a, 'i>(value: Option<&'a Value<'i>>, max: usize, reader: &mut Reader<
     values.into_iter().take(max).collect()
 }
 
-fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'_>) -> Vec<TicketType> {
+/// Returns the ticket types, and the indices of those that nobody can buy.
+fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'_>) -> (Vec<TicketType>, Vec<usize>) {
     let value = fields.require("type", reader);
     let values = tables(value, TYPES_MAX, reader);
     if let (Some(value), []) = (value, &values[..]) {
         reader.error(value.span(), "a price list needs at least one ticket type");
     }
-    let mut types: Vec<TicketType> = Vec::new();
+    let (mut types, mut unsold): (Vec<TicketType>, _) = (Vec::new(), Vec::new());
     for value in values {
         let Some(mut fields) = reader.table(value) else {
             continue;
@@ -212,6 +217,7 @@ fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'
         let max = fields.get("most").and_then(|max| reader.count(max, 1..1_001));
         let names = names(fields.get("name"), &id, reader);
         let (from_ms, until_ms) = reader.period(&mut fields);
+        unsold.extend(has_empty_list(&mut fields, &["members", "channels"]).then_some(types.len()));
         types.push(TicketType {
             names,
             id,
@@ -223,7 +229,7 @@ fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'
         });
         fields.finish(reader);
     }
-    types
+    (types, unsold)
 }
 
 /// Reads a ticket type's name, or its translations, as `(language, name)` pairs.

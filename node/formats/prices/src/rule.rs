@@ -8,8 +8,10 @@ use std::cell::Cell;
 use std::collections::BTreeSet;
 
 use onsale_domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
+use onsale_domain::promo_codes::UNLIMITED;
 use onsale_units::text::Names;
 
+use super::empty::has_empty_list;
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::section::Sections;
 use super::slot::Slot;
@@ -105,7 +107,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
     let uses = fields.get("uses");
     let uses_per_buyer = fields.get("uses_per_buyer");
     let reopens = fields.get("reopens");
-    let limits = Limits {
+    let mut limits = Limits {
         id: id.unwrap_or_default(),
         audience: audience(&mut fields, reader),
         budget: budget.and_then(|budget| reader.amount(budget, scope.currency)),
@@ -114,6 +116,9 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         // Whether returned tickets restore the rule's limits.
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
+    if has_empty_list(&mut fields, &["members", "channels", "types"]) {
+        limits.budget = Some(0);
+    }
     // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
     if reader.error_count() == errors {
         if let Some(reason) = reach::contradiction(&rule, &limits.audience, scope.types) {
@@ -233,11 +238,12 @@ pub(crate) fn unknown_type(id: &str, types: &[TicketType]) -> String {
 
 /// Reads the channels, member classes and promo codes to which a rule or ticket type is restricted.
 pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audience {
+    let uses_per_code = fields.get("uses_per_code").and_then(|uses| match uses.get_ref().as_str() {
+        Some(word) if word.eq_ignore_ascii_case("unlimited") => Some(UNLIMITED),
+        _ => reader.count(uses, LIMIT_RANGE),
+    });
     Audience {
-        uses_per_code: fields.get("uses_per_code").and_then(|uses| match uses.get_ref().as_str() {
-            Some(word) if word.eq_ignore_ascii_case("unlimited") => Some(onsale_domain::promo_codes::UNLIMITED),
-            _ => reader.count(uses, LIMIT_RANGE),
-        }),
+        uses_per_code: uses_per_code.or(has_empty_list(fields, &["codes"]).then_some(UNLIMITED)),
         channels: channels(fields.get("channels"), reader),
         members: fields.get("members").map_or(Vec::new(), |names| ids(names, "to allow every buyer", reader)),
         codes: {

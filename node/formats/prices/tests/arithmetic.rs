@@ -172,6 +172,27 @@ fn weekday_price_follows_the_slot_of_each_ticket() {
 }
 
 #[test]
+fn empty_condition_matches_nobody() {
+    for key in ["codes", "members", "types", "channels"] {
+        for kind in ["'percent', off = 100", "'amount', off = 5", "'first', until_sold = 9, price = 1"] {
+            assert_eq!(totals(&rules(&[format!("kind = {kind}, {key} = []")]), "1 A adult"), [10_000; 2], "{key}");
+        }
+    }
+    for key in ["types", "channels"] {
+        assert_eq!(totals(&format!("fee = {{ name = 'a', amount = 1, {key} = [] }}"), "1 A adult"), [10_000; 2]);
+    }
+    for key in ["codes", "members", "channels"] {
+        let text = format!("currency = 'EUR'\ntype = [{{ id = 'a' }}, {{ id = 'b', {key} = [] }}]\nprices.A = 5");
+        let list = PriceList::read(&text, parse_time).unwrap();
+        let is_sold = |kind| {
+            let tickets = vec![TicketRequest { category: "A", kind: Some(kind), section: None }];
+            list.quote(&QuoteRequest { tickets, ..QuoteRequest::default() }).is_ok()
+        };
+        assert_eq!(["a", "b"].map(is_sold), [true, false], "{key}");
+    }
+}
+
+#[test]
 fn likely_mistakes_are_errors_in_forms_and_warnings_in_files() {
     let percent = |more| rules(&[format!("kind = 'percent', off = 5, {more}")]);
     for (text, cause) in [

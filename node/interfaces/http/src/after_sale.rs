@@ -74,6 +74,7 @@ pub(crate) async fn apply_service(call: &Call, service: Service) -> Response {
 async fn set_policy(call: Call) -> Response {
     let (event_id, key, file) = (call.event_id()?, call.key, call.body.clone());
     let caller = call.caller()?;
+    onsale_api::price_list::check_uploaded_policy(&file)?;
     call.reply(move |admin| async move { admin.set_policy(&caller, event_id, key, &file).await }).await
 }
 

@@ -8,6 +8,7 @@
 //! entry_rules  job: keeps tickets on sale that no entry rule admits
 //! schedules    job: gives each sale its dates from the map
 //! holders      job: records who holds the money of earlier payments
+//! empty_conditions  job: makes the empty conditions of stored price lists match nobody
 //! events       job: has idle sales adopt the level
 //! records      job: moves cash sessions and halls from the map to their organisers
 //! ```
@@ -21,6 +22,7 @@
 
 mod copy;
 pub(crate) mod effects;
+mod empty_conditions;
 mod entry_rules;
 mod events;
 mod holders;

@@ -54,6 +54,12 @@ pub fn policy_text(file: &[u8]) -> Result<String, Problem> {
     decode(file, "a policy", onsale_prices::policy::BYTES_MAX)
 }
 
+/// Refuses the mistakes that only a stored policy, or a copy of one, may still have.
+pub fn check_uploaded_policy(file: &[u8]) -> Result<(), Problem> {
+    onsale_prices::check_policy_conditions(&policy_text(file)?)
+        .map_err(|errors| Problem::new(Reason::BadRequest, errors.join("; ")))
+}
+
 fn decode(file: &[u8], kind: &str, bytes_max: usize) -> Result<String, Problem> {
     // UTF-16 takes up to twice the bytes. The parser checks the exact limit.
     if file.len() > 2 * bytes_max {

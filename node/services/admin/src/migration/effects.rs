@@ -45,6 +45,9 @@ fn effects(feature: Feature) -> Vec<Effect> {
         // Existing events and price lists keep their behaviour.
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
         SafeDefaults => vec![],
+        EmptyConditions => when(|sale, _| {
+            is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())
+        }),
 
         PracticeTransfers => when(|sale, _| {
             let providers = sale.ledger().providers();

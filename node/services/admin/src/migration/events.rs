@@ -47,14 +47,18 @@ impl Admin {
         Ok(self.has_served_level(&replica).await? && self.has_schedule(event_id).await?)
     }
 
-    /// Visits each event that this node leads once, including the archived ones.
+    /// Visits each event that this node leads once at each log level, including the archived ones.
     pub(super) async fn run_event_jobs(self: Arc<Self>) {
         let (cluster, sales) = (&self.parts.cluster, &self.router().sales);
-        let mut sweep = Sweep::<bool>::default();
+        let (mut sweep, mut swept_level) = (Sweep::<bool>::default(), 0);
         loop {
             sleep(INTERVAL).await;
             if !cluster.ready() {
                 continue;
+            }
+            let log_level = self.map().log_level();
+            if log_level != swept_level {
+                (sweep, swept_level) = (Sweep::default(), log_level);
             }
             let scope = Scope { includes_archived: true, ..Scope::led(cluster) };
             for (sale, mut is_done) in sweep.next_round(sales, scope) {
@@ -63,6 +67,7 @@ impl Admin {
                 if !is_done && !sales.peak_load().is_on() {
                     let jobs = async {
                         self.adopt_level(&sale).await?;
+                        self.close_empty_conditions(sale.id().0).await?;
                         self.record_earlier_holders(sale.id().0).await
                     };
                     is_done = matches!(timeout(INTERVAL, jobs).await, Ok(Ok(())));

@@ -1,0 +1,84 @@
+//! Finds conditions whose list is empty, such as `codes = []`. They match nobody, whereas an omitted key matches all.
+//!
+//! A sale cannot tell the two apart, so the parser states the consequence instead: a rule has no budget, a ticket type
+//! has no price, a fee is left out, and whatever has no codes awaits generated or imported ones.
+
+use toml::de::DeTable;
+
+use crate::fields::{Fields, Reader, Value};
+use crate::{ParseErrors, PriceList};
+
+/// The conditions of a price list, by table.
+const PRICE_CONDITIONS: [(&str, &[&str]); 3] = [
+    ("type", &["codes", "members", "channels"]),
+    ("rule", &["codes", "members", "channels", "types"]),
+    ("fee", &["channels", "types"]),
+];
+/// The conditions of a policy, by table.
+const POLICY_CONDITIONS: [(&str, &[&str]); 4] = [
+    ("entry", &["types", "sections", "doors", "weekdays"]),
+    ("batch", &["channels"]),
+    ("addition", &["with"]),
+    ("question", &["types"]),
+];
+
+pub(crate) fn is_empty_list(value: &Value<'_>) -> bool {
+    value.get_ref().as_array().is_some_and(|list| list.is_empty())
+}
+
+/// Returns whether one of these keys has an empty list.
+pub(crate) fn has_empty_list(fields: &mut Fields<'_, '_>, keys: &[&'static str]) -> bool {
+    keys.iter().any(|key| fields.get(key).is_some_and(is_empty_list))
+}
+
+impl PriceList {
+    /// Returns whether the source of a price list has an empty condition.
+    pub fn has_empty_condition(source: &str) -> bool {
+        check(source, &PRICE_CONDITIONS).is_err()
+    }
+}
+
+/// Refuses an uploaded policy with an empty condition. A stored one keeps it, because tickets may depend on its rule.
+pub fn check_policy_conditions(source: &str) -> Result<(), ParseErrors> {
+    check(source, &POLICY_CONDITIONS)
+}
+
+/// Reports the empty conditions of a file. Any other mistake is left for the parser.
+fn check(source: &str, conditions: &[(&'static str, &[&'static str])]) -> Result<(), ParseErrors> {
+    let Ok(table) = DeTable::parse(source) else {
+        return Ok(());
+    };
+    let mut file = Fields::root(&table);
+    let (mut ignored, mut reader) = (Reader::stored(source, |_| None), Reader::stored(source, |_| None));
+    for (name, keys) in conditions {
+        for row in file.get(name).map(|rows| ignored.list(rows)).unwrap_or_default() {
+            let Some(mut row) = ignored.table(row) else {
+                continue;
+            };
+            for key in *keys {
+                if let Some(value) = row.get(key).filter(|it| is_empty_list(it)) {
+                    let message = format!("`{name}.{key}` is empty: add an entry, or remove the key to allow all");
+                    reader.error(value.span(), message);
+                }
+            }
+        }
+    }
+    let errors = reader.into_errors();
+    if errors.is_empty() { Ok(()) } else { Err(ParseErrors(errors)) }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn empty_condition_is_found_in_any_notation() {
+        for text in ["\nentry.Doors = []", "\nentry = [{}, { types = [ ] }]", "[[batch]]\nchannels = []"] {
+            let error = check_policy_conditions(text).unwrap_err().to_string();
+            assert!(error.starts_with("line 2") && error.contains("is empty"), "{text}: {error}");
+        }
+        assert_eq!(check_policy_conditions("notifications = []\nentry.doors = 'north'\nbatch = 1"), Ok(()));
+        assert!(PriceList::has_empty_condition("[[rule]]\ncodes = []"));
+        assert!(!PriceList::has_empty_condition("fee = []\n[[rule]]\ncodes = ['A']"));
+    }
+}
