@@ -75,6 +75,8 @@ pub enum EntryViolation {
     Door {
         rule: usize,
     },
+    /// The rule names no doors, and the scan is at one that is reserved for an add-on.
+    ReservedDoor,
     Pause {
         until_ms: u64,
     },
@@ -138,9 +140,10 @@ impl Reason {
 impl EntryViolation {
     pub fn reason(self) -> Reason {
         match self {
-            EntryViolation::Door { .. } | EntryViolation::Pause { .. } | EntryViolation::Weekday { .. } => {
-                Reason::Rules
-            }
+            EntryViolation::Door { .. }
+            | EntryViolation::ReservedDoor
+            | EntryViolation::Pause { .. }
+            | EntryViolation::Weekday { .. } => Reason::Rules,
             EntryViolation::Early { .. } | EntryViolation::Late { .. } => Reason::InvalidTime,
             EntryViolation::Inside | EntryViolation::UsedToday | EntryViolation::Used => Reason::AlreadyRedeemed,
             EntryViolation::NoRule => Reason::Product,
@@ -165,8 +168,14 @@ impl Scan {
 
 impl CheckInPolicy {
     /// Evaluates a scan, given the earlier ones (oldest first). A refusal reports the rule that came closest to
-    /// passing.
-    pub fn evaluate(&self, class: TicketClass<'_>, before: &[Scan], scan: &Scan) -> Result<(), EntryViolation> {
+    /// passing. `reserved_doors` are those of `Sale::reserved_doors`.
+    pub fn evaluate(
+        &self,
+        class: TicketClass<'_>,
+        before: &[Scan],
+        scan: &Scan,
+        reserved_doors: &[String],
+    ) -> Result<(), EntryViolation> {
         if scan.is_exit {
             return Ok(());
         }
@@ -174,7 +183,7 @@ impl CheckInPolicy {
         let rules = if self.rules.is_empty() { &once[..] } else { &self.rules };
         let mut nearest = EntryViolation::NoRule;
         for (index, rule) in rules.iter().enumerate().filter(|it| it.1.is_for(class)) {
-            match self.worst_violation(index, rule, before, scan) {
+            match self.worst_violation(index, rule, before, scan, reserved_doors) {
                 None => return Ok(()),
                 Some(violation) => nearest = nearest.min(violation),
             }
@@ -189,15 +198,23 @@ impl CheckInPolicy {
         class: TicketClass<'_>,
         before: &[Scan],
         scan: &Scan,
+        reserved_doors: &[String],
     ) -> bool {
         if scan.is_exit || self.rules.is_empty() || class.section.is_none() {
-            return self.evaluate(class, before, scan).is_ok();
+            return self.evaluate(class, before, scan, reserved_doors).is_ok();
         }
-        rules.any(|it| it.is_for(class) && self.worst_violation(0, it, before, scan).is_none())
+        rules.any(|it| it.is_for(class) && self.worst_violation(0, it, before, scan, reserved_doors).is_none())
     }
 
     /// Returns the hardest condition of a rule that the scan fails, or `None` if the rule admits it.
-    fn worst_violation(&self, index: usize, rule: &EntryRule, before: &[Scan], scan: &Scan) -> Option<EntryViolation> {
+    fn worst_violation(
+        &self,
+        index: usize,
+        rule: &EntryRule,
+        before: &[Scan],
+        scan: &Scan,
+        reserved_doors: &[String],
+    ) -> Option<EntryViolation> {
         let (from_ms, until_ms, weekdays) = (rule.from_ms, rule.until_ms, rule.weekdays);
         let day = self.day(scan.at_ms);
         let entries = || before.iter().filter(|scan| scan.is_entry());
@@ -220,6 +237,8 @@ impl CheckInPolicy {
             EntryViolation::Early { from_ms }
         } else if rule.pause_ms > 0 && scan.at_ms < next_ms {
             EntryViolation::Pause { until_ms: next_ms }
+        } else if rule.doors.is_empty() && is_at_door(&scan.gate, reserved_doors) {
+            EntryViolation::ReservedDoor
         } else if !rule.is_at_gate(&scan.gate) {
             EntryViolation::Door { rule: index }
         } else {
@@ -246,13 +265,13 @@ impl CheckInPolicy {
     }
 
     /// Finds conflicts by replaying a ticket's scans in timestamp order, so the order of uploads does not matter.
-    pub fn conflicts(&self, class: TicketClass<'_>, scans: &[Scan]) -> Vec<Conflict> {
+    pub fn conflicts(&self, class: TicketClass<'_>, scans: &[Scan], reserved_doors: &[String]) -> Vec<Conflict> {
         // The sale itself checked every scan before the first offline one.
         let indexed = scans.iter().enumerate();
         let unchecked = indexed.skip_while(|(_, scan)| !scan.is_offline);
         let conflicts = unchecked.filter(|(_, scan)| !scan.is_exit).filter_map(|(at, scan)| {
             let before = scans.get(..at)?;
-            let refusal = self.evaluate(class, before, scan).err();
+            let refusal = self.evaluate(class, before, scan, reserved_doors).err();
             Some(Conflict {
                 // A scan with neither a fault nor a refusal is no conflict, and `?` skips it.
                 reason: scan.fault.or(refusal.map(EntryViolation::reason))?,
@@ -281,13 +300,16 @@ impl EntryRule {
 
     /// Returns whether the rule applies at a gate.
     pub fn is_at_gate(&self, gate: &str) -> bool {
-        let has_gate = |door: &String| {
-            gate.split_at_checked(door.len()).is_some_and(|(front, rest)| {
-                front.eq_ignore_ascii_case(door) && (rest.is_empty() || rest.starts_with('-'))
-            })
-        };
-        self.doors.is_empty() || self.doors.iter().any(has_gate)
+        self.doors.is_empty() || is_at_door(gate, &self.doors)
     }
+}
+
+/// Returns whether a gate belongs to one of these doors.
+pub fn is_at_door(gate: &str, doors: &[String]) -> bool {
+    doors.iter().any(|door| {
+        gate.split_at_checked(door.len())
+            .is_some_and(|(front, rest)| front.eq_ignore_ascii_case(door) && (rest.is_empty() || rest.starts_with('-')))
+    })
 }
 
 /// Normalizes a name or a wristband ID for comparison: removes ASCII whitespace and punctuation, and lowercases Latin,

@@ -2,10 +2,10 @@
 //!
 //! A `TicketClass` is a ticket's type and section, which entry rules match on.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::check_in::{EntryRule, TicketClass};
+use crate::check_in::{EntryRule, TicketClass, is_at_door};
 use crate::inventory::{SLOTS_MAX, Slot};
 use crate::policy::Policy;
 
@@ -69,6 +69,8 @@ pub(crate) struct Timetable {
     pub(crate) is_selective: bool,
     /// Whether a ticket of the current price list may have no entry. `Sale::index_entry` sets it.
     pub(crate) has_gaps: bool,
+    /// See `Sale::reserved_doors`.
+    pub(crate) add_on_doors: Vec<String>,
 }
 
 /// Shrinks a policy that was replaced. Its orders keep its terms, but entry and sales follow the current policy, and
@@ -82,6 +84,19 @@ pub(crate) fn drop_long_calendar(replaced: &mut Arc<Policy>) {
 
 fn end_of(rule: &EntryRule) -> Option<u64> {
     (rule.until_ms > 0).then_some(rule.until_ms)
+}
+
+/// Returns the doors that only the entry rules of add-ons name.
+fn add_on_doors(policy: &Policy) -> Vec<String> {
+    let add_ons = BTreeSet::from_iter(policy.inventory.additions.iter().map(|it| it.section));
+    let (mut own, mut shared) = (BTreeSet::new(), BTreeSet::new());
+    for rule in policy.entry.rules.iter().filter(|rule| !rule.doors.is_empty()) {
+        let is_for_add_ons = !rule.sections.is_empty() && rule.sections.iter().all(|it| add_ons.contains(it));
+        let doors = if is_for_add_ons { &mut own } else { &mut shared };
+        doors.extend(rule.doors.iter().cloned());
+    }
+    let is_shared = |door: &String| shared.iter().any(|other: &String| is_at_door(other, core::slice::from_ref(door)));
+    own.into_iter().filter(|door| !is_shared(door)).collect()
 }
 
 impl Timetable {
@@ -107,6 +122,7 @@ impl Timetable {
             rules,
             is_selective: all.iter().any(|it| !it.types.is_empty() || !it.sections.is_empty() || it.weekdays != 0),
             has_gaps: false,
+            add_on_doors: add_on_doors(policy),
             first_end_ms: all.iter().filter_map(end_of).min(),
             last_end_ms: all.iter().filter_map(end_of).max(),
             open_from_ms: open.map(|rule| rule.from_ms).max(),

@@ -50,7 +50,7 @@ impl Sale {
         let is_allowed = ticket.is_ok_and(|ticket| {
             let class = self.ticket_class(&ticket);
             let rules = self.entry_rules(class.section.unwrap_or(0));
-            entry_rules.accepts(rules, class, before, &scan)
+            entry_rules.accepts(rules, class, before, &scan, self.reserved_doors())
         });
         if !is_allowed && !scan.is_offline {
             return Err(Rejection::EntryRefused);

@@ -6,6 +6,7 @@
 use crate::after_sale::{EventStatus, FundSource, TicketIndexKey, TicketRecord};
 use crate::bugs::{Bug, planted};
 use crate::check_in::{Conflict, Reason, TicketClass};
+use crate::features::Feature;
 use crate::ids::{OrderId, SeatRef};
 use crate::order::OrderState;
 use crate::outcome::SeatRuns;
@@ -183,13 +184,23 @@ impl Sale {
         self.entry_block_reason(&ticket).map_or(Ok(ticket), Err)
     }
 
+    /// Returns the doors that only the entry rules of add-ons name. A rule without doors does not open them.
+    pub fn reserved_doors(&self) -> &[String] {
+        if self.has(Feature::AddOnDoors) { &self.after_sale.timetable.add_on_doors } else { &[] }
+    }
+
+    /// Returns whether an add-on has a door of its own, at any log level.
+    pub fn has_add_on_door(&self) -> bool {
+        !self.after_sale.timetable.add_on_doors.is_empty()
+    }
+
     /// Returns the scans of a ticket that offline gates accepted but should have refused.
     pub fn conflicts(&self, number: TicketNumber) -> Vec<Conflict> {
         let scans = self.ticket_record(number).map_or(&[][..], |record| &record.scans);
         let ticket = self.ticket(number).ok();
         let unknown = TicketClass { kind: "", section: None };
         let class = ticket.map_or(unknown, |ticket| self.ticket_class(&ticket));
-        let mut conflicts = self.policy().entry.conflicts(class, scans);
+        let mut conflicts = self.policy().entry.conflicts(class, scans, self.reserved_doors());
         // The type of a returned ticket is no longer known, so ignore conflicts about it.
         conflicts.retain(|conflict| ticket.is_some() || conflict.reason != Reason::Product);
         conflicts

@@ -2,12 +2,12 @@
 //!
 //! An `EntryViolation` is the reason why a scan is refused. `NoRule` means that no rule covers the ticket.
 
-use onsale_domain::TicketNumber;
 use onsale_domain::check_in::{EntryViolation, Scan, TicketClass};
 use onsale_domain::command::Service;
+use onsale_domain::{Feature, TicketNumber};
 use serde_json::Value;
 
-use crate::policy::shop::{DAY_MS, START_MS, Shop, parse_policy, parse_time};
+use crate::policy::shop::{DAY_MS, PRICES, START_MS, Shop, parse_policy, parse_time};
 
 const HOUR_MS: u64 = 3_600_000;
 
@@ -20,7 +20,7 @@ fn check_entry(rules: &str, kind: &str, scans: &[Scan]) -> Result<(), EntryViola
     let entry = parse_policy(&format!("time_zone = \"Europe/Berlin\"\nentry = {rules}")).unwrap().entry;
     let (last, before) = scans.split_last().unwrap();
     let section = Some(0);
-    entry.evaluate(TicketClass { kind, section }, before, last)
+    entry.evaluate(TicketClass { kind, section }, before, last, &[])
 }
 
 /// The file gives each rule in pretix's JSON logic. This test restates it as a policy.
@@ -147,4 +147,19 @@ fn check_out_is_one_exit_and_gives_no_further_entry() {
         assert_eq!(shop.sale.ticket_record(ticket).unwrap().scans.len(), 2);
         assert_eq!(record(&mut shop, 2, false), enters_again);
     }
+}
+
+#[test]
+fn door_of_an_add_on_admits_only_the_rules_that_name_it() {
+    let admits = |level, more: &str, gate: &str| {
+        let rules = format!("[{{ sections = 'A' }}, {{ sections = 'B', doors = 'workshop' }}, {more}]");
+        let shop = &mut Shop::at_level(level, PRICES, &format!("addition.section = 'B'\nentry = {rules}"));
+        let order = shop.buy(1, "");
+        let ticket = shop.sale.tickets(order).unwrap()[0].number;
+        shop.apply(Service::RecordScan { ticket, generation: 0, scan: scan(gate, 1) }).is_ok()
+    };
+    let level = Feature::AddOnDoors.level();
+    assert_eq!(["main", "workshop", "Workshop-2"].map(|gate| admits(level, "", gate)), [true, false, false]);
+    assert!(admits(level, "{ sections = 'C', doors = 'workshop' }", "workshop"), "a shared door is not reserved");
+    assert!(admits(level - 1, "", "workshop"));
 }

@@ -23,6 +23,9 @@ pub struct Kit {
     /// The ticket types of the current price list.
     pub types: Vec<String>,
     pub ways: Vec<Way>,
+    /// The doors of add-ons, which an entry rule without doors does not open.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub reserved_doors: Vec<String>,
     // Pairs of a timestamp and the offset of the event's local day from then on.
     pub offsets: Vec<(u64, i64)>,
     /// The number of orders that the bundle covers. Any of their tickets that is not listed was returned.

@@ -21,6 +21,7 @@ const CLOCK_SLACK_S: u64 = 120;
 pub struct Scanner {
     keys: CodeKeys,
     policy: CheckInPolicy,
+    reserved_doors: Vec<String>,
     is_cancelled: bool,
     /// Whether attendees must show an identity document.
     real_names: bool,
@@ -55,6 +56,7 @@ impl Scanner {
                 rules: contents.ways.into_iter().map(|rule| rule.0).collect(),
                 offsets: contents.offsets,
             },
+            reserved_doors: contents.reserved_doors,
             is_cancelled: contents.is_cancelled,
             real_names: contents.real_names,
             types: contents.types,
@@ -132,7 +134,7 @@ impl Scanner {
                 (exact.unwrap_or_else(|| self.find_similar(name)), false)
             }
         };
-        let verdict = Verdict::decide(claim, &matches, was_issued, &self.policy, scan);
+        let verdict = Verdict::decide(claim, &matches, was_issued, &self.policy, &self.reserved_doors, scan);
         if !self.real_names || !verdict.passes || scan.exit {
             return verdict;
         }

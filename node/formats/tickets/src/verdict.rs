@@ -123,6 +123,7 @@ impl Verdict {
         matches: &[Listed],
         was_issued: bool,
         policy: &CheckInPolicy,
+        reserved_doors: &[String],
         passage: &Passage,
     ) -> Verdict {
         let ticket = match (matches, claim) {
@@ -146,7 +147,7 @@ impl Verdict {
             ticket_type: ticket.kind.clone(),
             place: ticket.place.clone(),
             holder: ticket.holder.clone(),
-            ..check_ticket(claim, ticket, policy, passage)
+            ..check_ticket(claim, ticket, policy, reserved_doors, passage)
         }
     }
 }
@@ -157,7 +158,13 @@ impl From<CodeError> for Verdict {
     }
 }
 
-fn check_ticket(claim: &Claim, ticket: &Listed, policy: &CheckInPolicy, passage: &Passage) -> Verdict {
+fn check_ticket(
+    claim: &Claim,
+    ticket: &Listed,
+    policy: &CheckInPolicy,
+    reserved_doors: &[String],
+    passage: &Passage,
+) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
         // The order's fingerprint differs if the number was reused after a test sale was reset.
         if code.ticket.fingerprint != current.fingerprint {
@@ -182,7 +189,7 @@ fn check_ticket(claim: &Claim, ticket: &Listed, policy: &CheckInPolicy, passage:
         return Verdict::refusal(Reason::Blocked, message!("gate.blocked"));
     }
     let class = TicketClass { kind: &ticket.kind, section: ticket.section };
-    match policy.evaluate(class, &history, &scan) {
+    match policy.evaluate(class, &history, &scan, reserved_doors) {
         Ok(()) => passes,
         Err(violation) => Verdict::refusal(violation.reason(), advice(violation, policy, &history, scan.at_ms)),
     }
@@ -207,6 +214,7 @@ fn advice(violation: EntryViolation, policy: &CheckInPolicy, history: &[Scan], n
             let doors = policy.rules[rule].doors.iter();
             message!("gate.door", any_of(doors.map(|it| it.as_str().into())))
         }
+        EntryViolation::ReservedDoor => message!("gate.reserved"),
         EntryViolation::Pause { until_ms } => message!("gate.pause", entered, duration(until_ms)),
         EntryViolation::Early { from_ms } => message!("gate.early", duration(from_ms)),
         EntryViolation::Inside => message!("gate.inside", entered),

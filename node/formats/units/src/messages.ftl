@@ -135,6 +135,7 @@ console-detail-gate-several = enter one of these ticket numbers: { $numbers }
 console-detail-gate-today = { $entered }; no more entries today
 console-detail-gate-typo = wrong performance, or a typing error: check the ticket's date and number
 console-detail-gate-unknown = unknown ticket
+console-detail-gate-reserved = this door is for an add-on; scan its own ticket, or use another door
 console-detail-gate-way = this ticket type and section are not valid for entry
 console-detail-import-ambiguous = "{ $text }" fits several places in the seating plan. Add the section
 # $text is cut to 40 characters.

@@ -22,9 +22,10 @@ function kindOf(text) {
 /**
  * @param {Page} page
  * @param {string[]} doors Those of the entry rules.
+ * @param {string[]} reserved Those of them that admit only to an add-on.
  * @param {() => unknown} onChange
  */
-export async function checkInForm({ path, signal, zone }, doors, onChange) {
+export async function checkInForm({ path, signal, zone }, doors, reserved, onChange) {
   const verdict = h("div", { role: "status", class: "stack" });
   const matches = h("div");
   const ticket = h("input", {
@@ -42,7 +43,7 @@ export async function checkInForm({ path, signal, zone }, doors, onChange) {
     required: true,
     autocomplete: "off",
     list: "doors",
-    value: localStorage.getItem("onsale-gate") ?? doors[0] ?? "main",
+    value: localStorage.getItem("onsale-gate") ?? doors.find((door) => !reserved.includes(door)) ?? "main",
   });
   const direction = select(
     { name: "way" },

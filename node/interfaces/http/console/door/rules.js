@@ -48,7 +48,11 @@ const anyOf = ([first = "", ...rest]) =>
  * @param {Api["Passage"]} scan
  * @returns {string[] | undefined}
  */
-export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_ms: nowMs, gate }) {
+export function refusal(
+  { ways, offsets, reserved_doors: reserved = [] },
+  { type, section, scans = [] },
+  { at_ms: nowMs, gate },
+) {
   const doors = ways.flatMap((rule) => rule.doors);
   // The number of days since 1970 at the venue. `offsets` are pairs of a start time and the UTC offset from then on.
   const localDay = (/** @type {number} */ atMs) =>
@@ -79,6 +83,12 @@ export function refusal({ ways, offsets }, { type, section, scans = [] }, { at_m
         0,
         "rules",
         sentence("gate.door", "go to {choices}", { choices: anyOf(rule.doors) }),
+      ],
+      [
+        !rule.doors.length && reserved.some((door) => isAtDoor(gateName(gate, doors), door)),
+        0,
+        "rules",
+        sentence("gate.reserved", "this door is for an add-on; scan its own ticket, or use another door"),
       ],
       [
         rule.pause_ms && nowMs < againMs,

@@ -19,6 +19,8 @@ export async function open(page) {
   const entries = h("div", { class: "stack live" });
   /** @type {string[]} */
   let doors = [];
+  /** @type {string[]} */
+  let reserved = [];
   let nextPollAt = 0;
   /** The node counts every ticket that is inside, so a large crowd is counted less often. */
   const poll = async () => Date.now() >= nextPollAt && refresh();
@@ -39,6 +41,7 @@ export async function open(page) {
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
     const { tickets, entered, inside, areas, conflicts } = totals;
     doors = totals.doors;
+    reserved = totals.reserved_doors ?? [];
     // Wait one millisecond for each person beyond the first 2,000.
     nextPollAt = Date.now() + Math.max(0, inside - 2000);
     fill(
@@ -82,7 +85,7 @@ export async function open(page) {
   }
   await repeat(signal, 10000, poll);
   const [form, paired] = await Promise.all([
-    checkInForm(page, doors, () => poll().catch(() => {})),
+    checkInForm(page, doors, reserved, () => poll().catch(() => {})),
     phones(page, doors),
   ]);
   const badges = page.may("personal:read") && bar(action(t("badges"), () => printBadges(page)));

@@ -47,16 +47,24 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
     // Collect the names of all entrances that the entry rules mention.
     let doors = admin.read(&replica, |sale, _| {
         let rules = &sale.policy().entry.rules;
-        BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone()))
+        (BTreeSet::from_iter(rules.iter().flat_map(|rule| rule.doors.clone())), sale.reserved_doors().to_vec())
     });
-    let (doors, map) = (doors.await?, admin.seat_names(&replica).await?);
+    let ((doors, reserved_doors), map) = (doors.await?, admin.seat_names(&replica).await?);
     let name = |section: u16| Some(map.sections.get(usize::from(section))?.name.clone());
     let areas = Vec::from_iter(counts.iter().map(|(&section, &inside)| AreaAttendance {
         section,
         name: section.and_then(name).unwrap_or_default(),
         inside,
     }));
-    Ok(GateReport { tickets, entered, inside: counts.values().sum(), areas, doors: Vec::from_iter(doors), conflicts })
+    Ok(GateReport {
+        tickets,
+        entered,
+        inside: counts.values().sum(),
+        areas,
+        doors: Vec::from_iter(doors),
+        reserved_doors,
+        conflicts,
+    })
 }
 
 /// Records an exit for everybody inside. After an interruption, another call checks out the rest.

@@ -280,6 +280,7 @@ impl Admin {
                 .map(|kind| kind.id.clone())
                 .collect(),
             ways: offline_rules(sale, made_at_ms),
+            reserved_doors: sale.reserved_doors().to_vec(),
             offsets: sale.policy().entry.offsets.clone(),
             orders: sale.orders_placed(),
             ..keys
@@ -380,7 +381,7 @@ fn check_claim(sale: &Sale, claim: &Claim, names: &[Tag], map: &SeatMap, passage
     let was_issued = found.iter().any(|it| *it != Err(Rejection::UnknownTicket));
     let found = bundle_entries(sale, map, found.into_iter().flatten());
     let found: Vec<Listed> = found.into_iter().map(|(listed, _)| listed).collect();
-    Verdict::decide(claim, &found, was_issued, &sale.policy().entry, passage)
+    Verdict::decide(claim, &found, was_issued, &sale.policy().entry, sale.reserved_doors(), passage)
 }
 
 fn conflicts(sale: &Sale, numbers: impl Iterator<Item = TicketNumber>) -> Vec<Conflict> {

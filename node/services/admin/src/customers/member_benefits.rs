@@ -195,10 +195,15 @@ impl Admin {
 /// Returns false if the entry rules keep a gate for certain ticket types or sections.
 fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
     let rules = &sale.policy().entry.rules;
+    let is_reserved = onsale_domain::check_in::is_at_door(gate, sale.reserved_doors());
     rules.is_empty()
-        || rules
-            .iter()
-            .any(|it| it.doors.is_empty() || it.types.is_empty() && it.sections.is_empty() && it.is_at_gate(gate))
+        || rules.iter().any(|it| {
+            if it.doors.is_empty() {
+                !is_reserved
+            } else {
+                it.types.is_empty() && it.sections.is_empty() && it.is_at_gate(gate)
+            }
+        })
 }
 
 fn void_card(reason: Reason) -> Message {

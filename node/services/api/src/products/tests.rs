@@ -41,7 +41,7 @@ fn admitted<'a>(policy: &Policy, section: u16, times: &[&'a str]) -> Vec<&'a str
     for time in times {
         let at_ms = timestamp::parse(&format!("2083-07-{time}:00+02:00")).unwrap() as u64;
         let scan = Scan { at_ms, ..Scan::default() };
-        if policy.entry.evaluate(class, &scans, &scan).is_ok() {
+        if policy.entry.evaluate(class, &scans, &scan, &[]).is_ok() {
             scans.push(scan);
             admitted.push(*time);
         }

@@ -21,6 +21,9 @@ pub struct GateReport {
     pub areas: Vec<crate::attendance::AreaAttendance>,
     /// The doors that the entry rules name.
     pub doors: Vec<String>,
+    /// Those of `doors` that admit only to an add-on.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub reserved_doors: Vec<String>,
     pub conflicts: Vec<Conflict>,
 }
 

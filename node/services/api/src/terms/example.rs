@@ -191,8 +191,8 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
     let scan = |at_ms, is_exit| Scan { at_ms, is_exit, ..Scan::default() };
     let simulate = |visit, at_ms, history: &[Scan]| {
         let mut door = String::new();
-        let result = match policy.evaluate(ticket, history, &scan(at_ms, false)) {
-            Ok(()) => "admitted",
+        let result = match policy.evaluate(ticket, history, &scan(at_ms, false), &[]) {
+            Ok(()) | Err(EntryViolation::ReservedDoor) => "admitted",
             // The simulated scan names no door, so report the required doors instead of a refusal.
             Err(EntryViolation::Door { rule }) => {
                 door = policy.rules[rule].doors.join(", ");
@@ -210,7 +210,7 @@ fn scans(policy: &CheckInPolicy, ticket: TicketClass<'_>, starts_ms: u64) -> Vec
     };
     // "On time" is 15 minutes before the start, or when entry opens if that is later.
     let mut at_ms = starts_ms.saturating_sub(15 * MINUTE_MS);
-    if let Err(EntryViolation::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false)) {
+    if let Err(EntryViolation::Early { from_ms }) = policy.evaluate(ticket, &[], &scan(at_ms, false), &[]) {
         at_ms = from_ms;
     }
     let early_ms = at_ms.saturating_sub(105 * MINUTE_MS);

@@ -130,6 +130,7 @@ console-detail-gate-several = 请输入以下票号之一：{ $numbers }
 console-detail-gate-today = { $entered }；今日不能再入场
 console-detail-gate-typo = 场次不符或输入有误，请核对日期和票号
 console-detail-gate-unknown = 无法识别此票
+console-detail-gate-reserved = 此入口仅限附加项目；请扫描该项目的票，或改走其他入口
 console-detail-gate-way = 此票种和区域不能入场
 console-detail-import-ambiguous = “{ $text }”对应座位图中的多个位置。请补充区域
 console-detail-import-amount = “{ $text }”不是有效的 { $currency } 金额。请按 { $example } 的格式填写
