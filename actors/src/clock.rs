@@ -32,6 +32,11 @@ pub trait Clock: Send + Sync + 'static {
         false
     }
 
+    /// Returns the later time that a confirmation would set, while this one is provisional.
+    fn unconfirmed_ms(&self) -> Option<u64> {
+        None
+    }
+
     /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
     fn gap_after(&self, _at_ms: u64) -> Option<Gap> {
         None

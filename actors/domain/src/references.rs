@@ -120,12 +120,17 @@ impl Sale {
 
     /// Works like `early_rejection` for a call with a reference.
     pub fn early_referenced_rejection(&mut self, mut request: Request<'_>, now_ms: u64) -> Option<Rejection> {
-        if self.references().is_some_and(|it| it.call(&request).is_some()) {
+        if self.has_referenced_call(&request) {
             return None;
         }
         // A derived key has no real timestamp, and must not count as expired.
         request.key.0 = u128::from(now_ms) << 80;
         self.early_rejection(&request, now_ms)
+    }
+
+    /// Returns whether a request repeats one that was made with a reference.
+    pub(crate) fn has_referenced_call(&self, request: &Request<'_>) -> bool {
+        self.references().is_some_and(|it| it.call(request).is_some())
     }
 
     /// Returns the reference with which an order was placed, or else that of its hold.

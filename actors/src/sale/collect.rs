@@ -177,8 +177,8 @@ impl Owner {
         batch
     }
 
-    /// Adds calls to a batch. A call is answered at once instead if its kind is unknown, it lacks a required pass, or
-    /// its key is from the future.
+    /// Adds calls to a batch. A call is answered at once instead if its kind is unknown, it lacks a required pass, its
+    /// key is from the future, or it buys what is over by an unconfirmed time.
     fn add(&mut self, calls: Calls, batch: &mut Batch) {
         let Calls { records, call_ids, deadline, answers, trace } = calls;
         batch.traced.extend(trace);
@@ -186,6 +186,7 @@ impl Owner {
         let at = DecidedAt::default();
         let level = self.level.get();
         let mut refused = Vec::new();
+        let unconfirmed_ms = self.context.clock.unconfirmed_ms();
         let mut refused_count = 0;
         let mut accepted: Vec<u32> = Vec::new();
         let start = batch.records.len();
@@ -205,6 +206,10 @@ impl Owner {
                 // the gateway retry.
                 Some((header, _)) if header.level() > level => {
                     put_failed(call_id, FailureReason::NoLeader, 0, &mut refused);
+                    true
+                }
+                Some(_) if let Some(rejection) = unconfirmed_ms.and_then(|at_ms| self.rejection_at(bytes, at_ms)) => {
+                    put_rejected(call_id, at, rejection, &mut refused);
                     true
                 }
                 // The body was validated when the record was encoded.
@@ -243,6 +248,14 @@ impl Owner {
         debug_assert_eq!(accepted.len(), Records::new(&batch.records[start..]).count());
         batch.commands += accepted.len();
         batch.callers.push(Caller::new(answers, accepted, deadline));
+    }
+
+    #[cold]
+    fn rejection_at(&mut self, record: &[u8], later_ms: u64) -> Option<Rejection> {
+        let State::Live { sale, .. } = &self.state else {
+            return None;
+        };
+        sale.rejection_at(&record::decode(record, &mut self.scratch).ok()?, later_ms)
     }
 
     fn propose(&mut self, batch: Batch) {

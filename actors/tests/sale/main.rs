@@ -15,6 +15,7 @@ mod levels;
 mod moves;
 mod newer_version;
 mod outbox;
+mod provisional;
 mod seasons;
 mod selling;
 mod solo;

@@ -31,11 +31,16 @@ use tokio::time::Instant;
 /// The clock's initial time, in November 2026.
 pub const NOW_MS: u64 = 1_795_000_000_000;
 
-pub struct ManualClock(pub AtomicU64);
+/// The time, and the later one that awaits confirmation.
+pub struct ManualClock(pub AtomicU64, pub Mutex<Option<u64>>);
 
 impl Clock for ManualClock {
     fn now_ms(&self) -> u64 {
         self.0.load(Ordering::SeqCst)
+    }
+
+    fn unconfirmed_ms(&self) -> Option<u64> {
+        *self.1.lock().expect("not poisoned")
     }
 }
 
@@ -153,7 +158,7 @@ impl TestNode {
     }
 
     async fn launch(group: GroupId, level: Level, config: Config, faults: Faults) -> TestNode {
-        let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS)));
+        let clock = Arc::new(ManualClock(AtomicU64::new(NOW_MS), Mutex::default()));
         let registry = prometheus::Registry::new();
         let metrics = SaleMetrics::new(&registry).expect("registers");
         let sales = Sales::start(config, clock.clone(), metrics, faults, 77).await.expect("starts");

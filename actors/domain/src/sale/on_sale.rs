@@ -6,6 +6,7 @@
 
 mod entry;
 mod hold;
+mod provisional;
 
 use crate::after_sale::EventStatus;
 use crate::check_in::TicketClass;

@@ -260,8 +260,8 @@ impl NodeClock {
             tracing::warn!(
                 expected = time_text(expected_ms),
                 proposed = time_text(proposed_ms),
-                "the clock has jumped, so the time is provisional. Open sales continue, but deadlines and schedules \
-                 ignore the gap. Correct the clock, or run `onsale ctl clock confirm` if it is right"
+                "the clock has jumped, so the time is provisional. Only what is on sale by both times is sold, and other \
+                 deadlines ignore the gap. Correct the clock, or run `onsale ctl clock confirm` if it is right"
             );
             self.changed.notify_one();
         }
@@ -407,6 +407,14 @@ impl Clock for NodeClock {
     fn may_be_slow(&self) -> bool {
         let inner = self.lock();
         inner.log_ahead_ms.is_some() || (inner.provisional_since_ms.is_some() && inner.offset_ms < 0)
+    }
+
+    fn unconfirmed_ms(&self) -> Option<u64> {
+        if self.uses_system.load(Ordering::Relaxed) {
+            return None;
+        }
+        let inner = self.lock();
+        (inner.provisional_since_ms.is_some() && inner.offset_ms > 0).then(|| self.proposed_ms(&inner))
     }
 
     fn gap_after(&self, at_ms: u64) -> Option<Gap> {

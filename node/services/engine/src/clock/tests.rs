@@ -80,7 +80,9 @@ async fn wrong_clock_at_boot_leaves_no_trace() {
         assert_eq!(WallClock::now_ms(&node.clock), node.at(error_ms.max(0)));
         assert_eq!(node.clock.may_be_slow(), error_ms < 0);
         assert!(!node.clock.is_confirmed());
+        assert_eq!(node.clock.unconfirmed_ms(), (error_ms > 0).then(|| node.at(error_ms)));
         assert_eq!(node.run(0, &[9_000]).await, (Confirmed, 9_000));
+        assert_eq!(node.clock.unconfirmed_ms(), None);
     }
 }
 

@@ -1,0 +1,93 @@
+//! Finds the purchases that a sale would accept by its own time, but that are over by a later, unconfirmed one.
+//!
+//! The leader refuses them without a log entry, so a clock that was wrong leaves no trace in the sale.
+
+use crate::command::{Command, HoldLine, Request, Service};
+use crate::ids::{HoldId, SeatRef};
+use crate::rejection::{Phase, Rejection};
+use crate::sale::Sale;
+
+impl Sale {
+    /// Returns why a request must be refused if the real time is `later_ms`. A retry passes, to get its first answer.
+    #[cold]
+    pub fn rejection_at(&self, request: &Request<'_>, later_ms: u64) -> Option<Rejection> {
+        if self.has_cached_outcome(request.partner, request.key) || self.has_referenced_call(request) {
+            return None;
+        }
+        match &request.command {
+            Command::PlaceHold(it) => self.purchase_rejection(it.lines, it.seats, it.sections, later_ms),
+            Command::ChangeHold(it) if !it.lines.is_empty() => {
+                self.purchase_rejection(it.lines, it.seats, it.sections, later_ms)
+            }
+            Command::ConfirmHold { hold, .. } | Command::StartPayment { hold, .. } => {
+                self.checkout_rejection(*hold, later_ms)
+            }
+            Command::Service(service) => match &**service {
+                Service::HoldAtCounter { cart, .. } | Service::HoldRenewal { cart, .. } => {
+                    self.purchase_rejection(&cart.lines, &cart.seats, &cart.sections, later_ms)
+                }
+                Service::SellAtCounter { hold, .. }
+                | Service::SellSeasonAtCounter { hold, .. }
+                | Service::BuySeason { hold, .. }
+                | Service::PaySeason { hold, .. } => self.checkout_rejection(*hold, later_ms),
+                Service::PayBasket { event, basket, .. } => {
+                    self.checkout_rejection(basket.parts.iter().find(|it| it.event == *event)?.hold, later_ms)
+                }
+                Service::MakeDeal { ask } if ask.deal.has_hold() => self.checkout_rejection(ask.hold, later_ms),
+                Service::MakeDeal { .. } | Service::ExchangeAtCounter { .. } | Service::LeaseSeats { .. } => {
+                    self.purchase_rejection(&[], &[], &[], later_ms)
+                }
+                _ => None,
+            },
+            _ => None,
+        }
+    }
+
+    fn purchase_rejection(
+        &self,
+        lines: &[HoldLine],
+        seats: &[SeatRef],
+        named: &[u16],
+        later_ms: u64,
+    ) -> Option<Rejection> {
+        if self.passes_by(self.sale_closes_ms(), later_ms) {
+            return Some(Rejection::NotOnSale { phase: Phase::Closed });
+        }
+        let mut sections = Vec::from_iter(seats.iter().map(|it| it.section).chain(named.iter().copied()));
+        for line in lines {
+            match *line {
+                HoldLine::General { section, .. } => sections.push(section),
+                // The sale would choose by its own time, so every seated section must still be on sale.
+                HoldLine::BestAvailable { section_count: 0, .. } => {
+                    let all = (0..=u16::MAX).take(self.venue.sections.len());
+                    sections.extend(all.filter(|it| self.seating.is_seated(*it)));
+                }
+                HoldLine::BestAvailable { .. } | HoldLine::Seats { .. } => {}
+            }
+        }
+        let section = sections.into_iter().find(|it| {
+            self.passes_by(self.after_sale.timetable.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
+                || self.passes_by(self.section_entry_ends_ms(*it), later_ms)
+        })?;
+        Some(Rejection::SectionNotOnSale { section, from_ms: 0 })
+    }
+
+    /// A hold outlasts the sales window, but not its tickets' entry or the event.
+    fn checkout_rejection(&self, hold: HoldId, later_ms: u64) -> Option<Rejection> {
+        let runs = self.seating.hold(hold)?.seats.as_slice().iter();
+        let event_ms = self.event_ends_ms().map(|at_ms| at_ms.max(self.sale_closes_ms().unwrap_or(0)));
+        let mut ends = runs.filter_map(|run| self.section_entry_ends_ms(run.section).or(event_ms));
+        let until_ms = ends.find(|at_ms| self.passes_by(Some(*at_ms), later_ms))?;
+        Some(Rejection::EntryEnded { until_ms })
+    }
+
+    /// Returns the end of a section's last entry rule, if all have one.
+    fn section_entry_ends_ms(&self, section: u16) -> Option<u64> {
+        Some(self.product(section).validity().1).filter(|at_ms| *at_ms > 0)
+    }
+
+    /// Returns whether a deadline lies between the sale's time and `later_ms`. The sale itself enforces earlier ones.
+    fn passes_by(&self, deadline_ms: Option<u64>, later_ms: u64) -> bool {
+        deadline_ms.is_some_and(|at_ms| self.now_ms < at_ms && at_ms <= later_ms)
+    }
+}
