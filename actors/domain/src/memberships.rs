@@ -6,6 +6,7 @@
 mod benefits;
 mod cards;
 mod period;
+mod presale;
 
 pub use benefits::{Member, Visit};
 pub use cards::{Card, CardChange, CardSelection, CardStatus, PlanCards};

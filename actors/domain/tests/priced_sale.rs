@@ -81,6 +81,7 @@ fn list(rules: Vec<(Rule, Limits)>) -> List {
     };
     let (rules, limits) = rules.into_iter().unzip();
     List {
+        presale_until_ms: 0,
         currency: "EUR".into(),
         decimals: 2,
         taxes: Taxes { included: true, per: TaxRoundingLevel::Rate, round: TaxRounding::HalfUp },

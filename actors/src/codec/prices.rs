@@ -27,7 +27,7 @@ const HAS_CODES: u32 = 1 << 31;
 
 pub fn to_proto(price_list: &PriceList) -> log::PriceList {
     let PriceList { list, source } = price_list;
-    let List { currency, decimals, taxes, types, prices, fees, limits, terms } = list;
+    let List { currency, decimals, taxes, types, prices, fees, limits, terms, presale_until_ms } = list;
     let Taxes { included, per, round } = taxes;
     let row = |row: &Vec<Option<i64>>| log::CategoryPrices {
         prices: row.iter().map(|price| price.unwrap_or(NOT_SOLD)).collect(),
@@ -43,6 +43,7 @@ pub fn to_proto(price_list: &PriceList) -> log::PriceList {
         step: terms.step(),
         floor: terms.floor(),
         corrected: terms.is_corrected(),
+        presale_until_ms: *presale_until_ms,
         types: types.iter().map(type_to_proto).collect(),
         prices: prices.iter().map(row).collect(),
         fees: fees.iter().map(fee_to_proto).collect(),
@@ -61,6 +62,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         step,
         floor,
         corrected,
+        presale_until_ms,
         types,
         prices,
         fees,
@@ -87,6 +89,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
         fees: fees.iter().map(fee_from_proto).collect::<Option<_>>()?,
         limits,
         terms,
+        presale_until_ms: *presale_until_ms,
     };
     let source = source.clone();
     Some(PriceList { list, source })

@@ -111,6 +111,29 @@ test("members buy in a presale within their allowance, renew, and enter with the
   const [renewed] = (await node.call("GET", `/v1/events/${plan.event_id}/members`)).members;
   assert.ok(Date.parse(renewed.valid_until) - Date.parse(lastDay) >= 365 * 86_400_000);
 
+  // The presale also keeps season tickets for members.
+  const prices = `currency = "EUR"
+    presale = { until = ${soon(10 * 86400).slice(0, 10)}T10:00:00Z }
+    type = [{ id = "adult" }, { id = "member", members = "friends" }, { id = "season", members = "season" }]
+    prices = { Hall = { adult = 30, member = 18, season = 11 } }`;
+  const dates = [20, 30].map(
+    (days) => `{ name = "Day ${days}", starts_at = "${soon(days * 86400).slice(0, 10)}T18:30:00Z" }`,
+  );
+  const [first] = await cluster.apply(
+    cluster.write(`name = "Winter"
+      organiser = "Playhouse"
+      plan = "${cluster.write('[[section]]\nname = "Hall"\nrows = 5\nseats = 10')}"
+      prices = "${cluster.write(prices)}"
+      open = true
+      season = [${dates.join(", ")}]`),
+  );
+  await guest.goto(`${cluster.shop}/en/e/${first}/season`);
+  await guest.getByText(/The public sale opens on/).waitFor();
+  assert.equal(await guest.locator("#continue").count(), 0);
+  await shop.goto(`${cluster.shop}/en/e/${first}/season`);
+  await shop.click("#continue");
+  await shop.locator("#pay", { hasText: /22\.00/ }).waitFor();
+
   // Once the public sale is open, seats beyond the new card's allowance cost the public price.
   await go(page, `#/events/${id}/prices?tab=members`);
   await page.getByLabel("Public sale opens").fill("");

@@ -91,9 +91,12 @@ impl Sale {
     /// An offline box office cannot check memberships or codes, so the type must be open to its whole channel.
     fn check_leased_type(&self, channel: ChannelId) -> Result<(), Rejection> {
         let list = self.price_list().filter(|_| self.has(Feature::LeaseLimits));
-        match list.as_ref().and_then(|(_, it)| it.list.types.first()) {
-            Some(kind) if !kind.is_on_sale(self.now_ms) => Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 }),
-            Some(kind) if kind.audience.needs_code() || !kind.audience.admits(channel, &PurchaseOptions::default()) => {
+        let public = PurchaseOptions::default();
+        match list.as_ref().and_then(|(_, it)| Some((&it.list, it.list.types.first()?))) {
+            Some((list, kind)) if !list.is_on_sale(kind, &public, self.now_ms) => {
+                Err(Rejection::TicketTypeNotOnSale { ticket_type: 0 })
+            }
+            Some((_, kind)) if kind.audience.needs_code() || !kind.audience.admits(channel, &public) => {
                 Err(Rejection::TicketTypeForOthers { ticket_type: 0 })
             }
             _ => Ok(()),

@@ -187,6 +187,9 @@ impl Sale {
             None => prices.check(&query)?,
             Some(old_price) => prices.check_change(&query, old_price)?,
         };
+        if self.is_season_with_presale(options) {
+            self.check_season_presale(request, cmd.hold, price.get())?;
+        }
         if has_members {
             self.check_member_price(cmd.hold, price.get())?;
         }

@@ -152,10 +152,10 @@ impl Sale {
         Ok(())
     }
 
-    /// Returns the options with which a member's hold is priced.
+    /// Returns the options with which a member's hold is priced. A season ticket of a presale keeps its own prices.
     #[cold]
     pub(crate) fn member_options(&self, hold: HoldId, options: &PurchaseOptions) -> Option<Box<PurchaseOptions>> {
-        let member = self.member_class_of(hold)?;
+        let member = self.member_class_of(hold).filter(|_| !self.is_season_with_presale(options))?;
         Some(Box::new(PurchaseOptions { member, ..options.clone() }))
     }
 

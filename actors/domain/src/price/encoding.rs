@@ -3,7 +3,7 @@
 use super::{Audience, Fee, FeePer, Kind, Limits, List, Rule, TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketType};
 use crate::stored::Stored;
 
-stored!(List: currency decimals taxes types prices fees limits terms);
+stored!(List: [531: 1 presale_until_ms] currency decimals taxes types prices fees limits terms);
 stored!(Taxes: included per round);
 stored!(TaxRoundingLevel: 1 Ticket, 2 Rate);
 stored!(TaxRounding: 1 HalfUp, 2 Down);

@@ -6,6 +6,7 @@ use super::options::{PurchaseOptions, ShortString};
 use super::{AMOUNT_MAX, Fee, Kind, Price, TaxRounding, TaxRoundingLevel, Taxes, Terms, WHOLE_PPM};
 use crate::features::Feature;
 use crate::ids::ChannelId;
+use crate::memberships::SEASON_CLASS;
 use crate::promo_codes::{EnteredCodes, TargetKind};
 
 pub const TYPES_MAX: usize = 100;
@@ -30,6 +31,8 @@ pub struct List {
     pub limits: Vec<Limits>,
     /// The discount rules.
     pub terms: Terms,
+    /// The end of the presale in Unix milliseconds, or 0 without one. Needs `Feature::Presale`.
+    pub presale_until_ms: u64,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,12 +48,6 @@ pub struct TicketType {
     pub from_ms: u64,
     pub until_ms: u64,
     pub audience: Audience,
-}
-
-impl TicketType {
-    pub(crate) fn is_on_sale(&self, now_ms: u64) -> bool {
-        self.from_ms <= now_ms && (self.until_ms == 0 || now_ms < self.until_ms)
-    }
 }
 
 /// The buyers who are eligible for a ticket type or a discount. An empty list means no restriction.
@@ -184,12 +181,15 @@ impl List {
             fees: Vec::new(),
             limits: Vec::new(),
             terms: Terms::default(),
+            presale_until_ms: 0,
         }
     }
 
     /// Returns the lowest log level (version of the replicated log's format) that can hold the list.
     pub fn level(&self) -> u32 {
-        if self.terms.is_corrected() || self.has_level_3_keys() {
+        if self.presale_until_ms > 0 {
+            Feature::Presale.level()
+        } else if self.terms.is_corrected() || self.has_level_3_keys() {
             Feature::CorrectedPrices.level()
         } else {
             Feature::Prices.level()
@@ -272,6 +272,20 @@ impl List {
         row.get(usize::from(kind)).copied().flatten()
     }
 
+    /// Returns when a type goes on sale to a buyer. A type that needs neither a membership nor a code waits for the end
+    /// of the presale. Season tickets are priced regardless, because only the sale knows who may hold them.
+    pub fn sale_starts_ms(&self, kind: &TicketType, buyer: &PurchaseOptions) -> u64 {
+        let waits = self.presale_until_ms > kind.from_ms
+            && kind.audience.members.is_empty()
+            && !kind.audience.needs_code()
+            && !buyer.member.is(SEASON_CLASS);
+        if waits { self.presale_until_ms } else { kind.from_ms }
+    }
+
+    pub(crate) fn is_on_sale(&self, kind: &TicketType, buyer: &PurchaseOptions, now_ms: u64) -> bool {
+        self.sale_starts_ms(kind, buyer) <= now_ms && (kind.until_ms == 0 || now_ms < kind.until_ms)
+    }
+
     /// Checks that the buyer may have tickets of these types now.
     pub(super) fn check_buyer(
         &self,
@@ -286,7 +300,7 @@ impl List {
             if count == 0 {
                 continue;
             }
-            if !ticket_type.is_on_sale(now_ms) {
+            if !self.is_on_sale(ticket_type, options, now_ms) {
                 return Err(PricingError::NotNow { kind });
             }
             if !ticket_type.audience.admits(channel, options) {

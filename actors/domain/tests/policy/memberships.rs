@@ -5,10 +5,10 @@ use std::sync::Arc;
 use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
-use onsale_domain::price::ShortString;
+use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
 use onsale_domain::rejection::Rejection;
 
-use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge, parse_time};
 use crate::policy::vault::envelope;
 
 const PRICES: &str = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { A = 10, B = 10, C = 10 }
@@ -125,4 +125,50 @@ fn allowance_counts_orders_holds_and_late_payments() {
     check_out(shop, 1).unwrap();
     shop.pay(late);
     assert!(shop.sale.order(late).is_none());
+}
+
+#[test]
+fn presale_holds_back_every_public_type_and_season_tickets() {
+    let until = "2026-08-01T00:00:00Z";
+    let prices = format!(
+        "currency = 'EUR'\npresale.until = {until}\nprices = {{ A = 10, B = 10, C = 10 }}
+        type = [{{ id = 'adult' }}, {{ id = 'student' }}, {{ id = 'season', members = 'season' }},
+                {{ id = 'member', members = 'club' }}, {{ id = 'early', codes = 'EARLY' }}]"
+    );
+    let shop = &mut Shop::at_level(NEWEST_LEVEL, &prices, "");
+    let hold = |shop: &mut Shop, kind: &str, class: &str, has_card: bool| {
+        let (hold, word) = (HoldId(shop.next_id()), |text| ShortString::new(text).unwrap());
+        if has_card {
+            let member = Some(Box::new(Member { class: club(), cards: [7].into(), tickets_max: 3 }));
+            shop.run(Service::AttachMember { hold, member });
+        }
+        let options = PurchaseOptions {
+            tickets: vec![TicketChoice { kind: word(kind), count: 1 }],
+            codes: Vec::from_iter((kind == "early").then(|| word("EARLY"))),
+            member: word(class),
+            ..PurchaseOptions::default()
+        };
+        shop.apply(Command::PlaceHold(PlaceHold {
+            hold,
+            buyer: BuyerId(hold.0),
+            ttl_ms: 0,
+            lines: &[HoldLine::General { section: 0, quantity: 1 }],
+            seats: &[],
+            sections: &[],
+            token: None,
+            options: Some(&options),
+        }))
+    };
+    let public = [("adult", "", 0), ("student", "", 1), ("season", "season", 2), ("adult", "season", 0)];
+    for (kind, class, ticket_type) in public {
+        assert_eq!(hold(shop, kind, class, false), Err(Rejection::TicketTypeNotOnSale { ticket_type }), "{kind}");
+    }
+    assert_eq!(hold(shop, "early", "", false), Ok(()));
+    assert_eq!(hold(shop, "member", "", true), Ok(()));
+    assert_eq!(hold(shop, "season", "season", true), Ok(()));
+
+    shop.now_ms = parse_time(until).unwrap() as u64;
+    for (kind, class, _) in public {
+        assert_eq!(hold(shop, kind, class, false), Ok(()), "{kind}");
+    }
 }

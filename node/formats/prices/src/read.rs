@@ -58,6 +58,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     let prices = fields.require("prices", reader);
     let fees = tables(fields.get("fee"), FEES_MAX, reader);
     let zone = fields.get("zone");
+    let presale_until_ms = presale(fields.get("presale"), reader).unwrap_or(0);
     let rule_tables = tables(fields.get("rule"), RULES_MAX, reader);
     let mut scope = Scope {
         currency: &currency,
@@ -118,9 +119,26 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     // If every discount amount is a multiple of the step, use the current ("corrected") arithmetic, which discounts in
     // whole steps. Otherwise keep the arithmetic of release 0.2.
     terms.set_corrected(scope.is_in_steps.get());
-    let list =
-        List { currency: currency.code, decimals: currency.exponent as u8, taxes, types, prices, fees, limits, terms };
+    let list = List {
+        currency: currency.code,
+        decimals: currency.exponent as u8,
+        taxes,
+        types,
+        prices,
+        fees,
+        limits,
+        terms,
+        presale_until_ms,
+    };
     Some(PriceList { list, categories, sections, zone, slots, warnings: reader.warnings() })
+}
+
+/// Reads `presale = { until = … }`, and returns its end.
+fn presale(value: Option<&Value<'_>>, reader: &mut Reader<'_>) -> Option<u64> {
+    let mut fields = reader.table(value?)?;
+    let until_ms = fields.require("until", reader).and_then(|until| reader.timestamp(until));
+    fields.finish(reader);
+    until_ms
 }
 
 /// Falls back to euros if the currency is invalid, so that the rest of the file is still checked.

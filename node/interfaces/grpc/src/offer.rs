@@ -166,6 +166,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
         })),
         real_names: privacy.real_names,
         member_classes: Vec::from_iter(sale.member_classes()),
+        presale_until_ms: Some(sale.presale_until_ms()).filter(|at_ms| *at_ms > now_ms).unwrap_or(0),
         membership: crate::members::terms(sale),
         sells_gift_cards: sale.sells_gift_cards(),
         questions: crate::answers::question_messages(sale),

@@ -163,7 +163,7 @@ fn list_message(version: u32, price_list: &PriceList, channel: ChannelId) -> Get
         ticket_type: kind.id.clone(),
         names: kind.names.iter().cloned().collect(),
         most: kind.most.into(),
-        from_ms: kind.from_ms,
+        from_ms: list.sale_starts_ms(kind, &PurchaseOptions::default()),
         until_ms: kind.until_ms,
         restricted: kind.audience != Default::default(),
     });

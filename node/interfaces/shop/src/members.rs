@@ -49,19 +49,34 @@ pub async fn attach(cx: &Context, sale: &Sale, hold_id: Bytes) -> Result<(), Err
     }
 }
 
+/// Applies the buyer's membership to a season ticket's hold, in each date that is in its presale.
+pub async fn attach_to_season(cx: &Context, event_ids: &[u64], hold_id: Bytes) -> Result<(), Error> {
+    for event_id in event_ids {
+        let sale = offer::load(cx, *event_id).await?;
+        if sale.offer.presale_until_ms > 0 {
+            attach(cx, &sale, hold_id.clone()).await?;
+        }
+    }
+    Ok(())
+}
+
 /// Explains a presale, the buyer's member tickets, or the validity of a membership that is on sale.
 pub(crate) fn notices(cx: &Context, sale: &Sale) -> Markup {
     let (offer, event_id, viewer) = (&sale.offer, sale.event.event_id, sale.viewer.clone().unwrap_or_default());
-    let next = if cx.path().ends_with("/tickets") || cx.path().ends_with("/places") {
+    let next = if ["/tickets", "/places", "/season"].iter().any(|page| cx.path().ends_with(page)) {
         cx.target().to_owned()
     } else {
         cx.url(format!("/e/{event_id}/tickets"))
     };
-    let opens = if viewer.class.is_empty() { "members.public_opens" } else { "members.opens" };
+    let (opens, opens_at_ms) = if viewer.class.is_empty() {
+        ("members.public_opens", offer.types_open_at_ms.max(offer.presale_until_ms))
+    } else {
+        ("members.opens", offer.types_open_at_ms)
+    };
     html! {
-        @if offer.types_open_at_ms > 0 {
+        @if opens_at_ms > 0 {
             (ui::notice(Tone::Info, html! {
-                (cx.tf(opens, &[("time", &cx.date_time(offer.types_open_at_ms, &sale.event.time_zone))]))
+                (cx.tf(opens, &[("time", &cx.date_time(opens_at_ms, &sale.event.time_zone))]))
                 @if offer.takes_codes { " " (cx.t("members.code")) }
             }))
         }

@@ -147,6 +147,7 @@ fn may_offer_more(base: &List, later: &List) -> bool {
         types,
         prices,
         limits,
+        presale_until_ms,
         // These only change amounts.
         currency: _,
         decimals: _,
@@ -156,7 +157,10 @@ fn may_offer_more(base: &List, later: &List) -> bool {
     } = base;
     // Compare only which entries have a price at all, and ignore the amounts.
     let [sold, sold_later] = [prices, &later.prices].map(|it| it.iter().flatten().map(Option::is_some));
-    *types != later.types || !sold.eq(sold_later) || limits.iter().any(|it| !later.limits.contains(it))
+    *types != later.types
+        || *presale_until_ms < later.presale_until_ms
+        || !sold.eq(sold_later)
+        || limits.iter().any(|it| !later.limits.contains(it))
 }
 
 fn compare_sale_rules(base: &SaleRules, last: &SaleRules, undone: &mut UndoneChanges) {

@@ -114,7 +114,7 @@ impl Offer {
     pub fn for_member(mut self, class: ShortString) -> Offer {
         (self.buyer.member, self.at_ms) = (class, self.from_ms);
         // If no ticket type is on sale yet, show the prices for the time when the first one is.
-        let first_type_ms = self.public_types().map(|(_, kind)| kind.from_ms).min();
+        let first_type_ms = self.public_types().map(|(_, kind)| self.starts_ms(kind)).min();
         self.at_ms = self.at_ms.max(first_type_ms.unwrap_or(0));
         self
     }
@@ -126,6 +126,10 @@ impl Offer {
 
     pub fn list(&self) -> Option<&List> {
         self.prices.as_ref().map(|prices| &prices.list)
+    }
+
+    fn starts_ms(&self, kind: &TicketType) -> u64 {
+        self.list().map_or(0, |list| list.sale_starts_ms(kind, &self.buyer))
     }
 
     /// Returns the types that everybody in the channel can buy now or later.
@@ -141,8 +145,9 @@ impl Offer {
     pub fn types(&self) -> impl Iterator<Item = (u16, &TicketType)> {
         // A member's own types come first.
         [false, true].into_iter().flat_map(move |is_public| {
-            self.public_types()
-                .filter(move |(_, kind)| kind.from_ms <= self.at_ms && kind.audience.members.is_empty() == is_public)
+            self.public_types().filter(move |(_, kind)| {
+                self.starts_ms(kind) <= self.at_ms && kind.audience.members.is_empty() == is_public
+            })
         })
     }
 

@@ -39,7 +39,7 @@ impl Prices {
             (0_u16..).zip(&list.types).all(|(kind, old)| {
                 let mut types = current.types.iter();
                 count(price, kind) <= count(earlier, kind)
-                    || types.any(|it| it.id == old.id && it.is_on_sale(query.now_ms))
+                    || types.any(|it| it.id == old.id && current.is_on_sale(it, query.options, query.now_ms))
             })
         };
         Ok(NewPrice::new(match (locked, self.quote(query, |_| {})) {

@@ -47,7 +47,8 @@ pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
 }
 
 fn hash_list(list: &List, words: &mut WordHasher) {
-    let List { currency, decimals, taxes, types, prices, fees, limits, terms } = list;
+    let List { currency, decimals, taxes, types, prices, fees, limits, terms, presale_until_ms } = list;
+    hash_unless_default(presale_until_ms, words);
     hash_text(currency, words);
     words.add(u64::from(*decimals));
     let Taxes { included, per, round } = taxes;

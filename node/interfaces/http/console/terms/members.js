@@ -1,14 +1,15 @@
-// The form for member tickets and a members' presale. Both are settings of the ticket types.
+// The form for member tickets and a members' presale.
 
 import { callout, empty, panel } from "../components.js";
 import { bar, h, link, mutedText } from "../dom.js";
 import { t } from "../text.js";
-import { nameOf, needsCode } from "./draft.js";
+import { nameOf } from "./draft.js";
 import { Fields, addButton, grid, unique } from "./fields.js";
 
 /** @typedef {import("./draft.js").Draft} Draft */
 
 const TYPES = ["prices", "type"];
+const PRESALE = ["prices", "presale"];
 
 /**
  * Returns a type for a plan's members, and gives it the first public prices.
@@ -27,29 +28,13 @@ function memberType(draft, { name, terms }) {
   return { id, name: id === "member" ? { en: "Member", zh: "会员" } : name, members: [terms.class] };
 }
 
-/**
- * The start of the public sale. Types that start later than the others, such as a door price, never move earlier.
- * @param {Draft} draft
- */
-function publicStart(draft) {
-  const types = draft.types.filter((type) => !type.members && !needsCode(type));
-  const starts = types.map((type) => type.from ?? "");
-  const [value = ""] = [...starts].sort();
-  /** @param {string} from */
-  const set = (from) =>
-    types.forEach((type, at) =>
-      draft.set(
-        [...TYPES, draft.types.indexOf(type), "from"],
-        starts[at] > value && starts[at] > from ? starts[at] : from,
-      ),
-    );
-  return new Fields(draft, ["presale"]).time("from", {
+/** @param {Draft} draft */
+const publicStart = (draft) =>
+  new Fields(draft, PRESALE).time("until", {
     label: t("members.public"),
     hint: t("members.public.hint"),
-    value,
-    set,
+    set: (until) => draft.set(PRESALE, until ? { until } : null),
   });
-}
 
 /** @param {Draft} draft */
 export function membersForm(draft) {

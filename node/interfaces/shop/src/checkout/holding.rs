@@ -247,6 +247,9 @@ async fn create_with_key(
     unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
     if !basket.id.is_season() {
         crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
+    } else if renewal_code.is_empty() {
+        let event_ids = [&[event_id][..], &basket.id.other_event_ids].concat();
+        Box::pin(crate::members::attach_to_season(cx, &event_ids, basket.id.hold_id())).await?;
     }
     let placed = if basket.id.is_season() {
         let other_event_ids = basket.id.other_event_ids.clone();

@@ -34,6 +34,19 @@ pub async fn page(cx: Context) -> Reply {
     picker.sale = dates.offer(&cx).await?;
     let name = picker.name(&sale.offer.season);
     let title = cx.tf("kinds.season_title", &[("name", &name)]);
+    let mut notices = html! {};
+    if let Some(date) = dates.last_presale() {
+        let date = Box::pin(crate::members::on_sale(&cx, date, Bytes::new())).await?;
+        notices = crate::members::notices(&cx, &date);
+        let is_member = date.viewer.as_ref().is_some_and(|it| it.tickets_left > 0);
+        if !is_member && picker.codes().is_empty() && !cx.is_post() {
+            let body = html! {
+                (dates.list(&cx, &name))
+                @if date.offer.takes_codes { (party_form(&picker)) }
+            };
+            return picker.show(notices, &title, None, body).await;
+        }
+    }
     let (party, mut problem) = match party(&picker) {
         Ok(party) => (party, None),
         Err(error) => (Vec::new(), Some(picker.problem(error, None)?)),
@@ -64,7 +77,7 @@ pub async fn page(cx: Context) -> Reply {
         (party_form(&picker))
         (seats)
     };
-    picker.show(html! {}, &title, problem, body).await
+    picker.show(notices, &title, problem, body).await
 }
 
 /// A set of seats for the whole party.

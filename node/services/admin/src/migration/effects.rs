@@ -45,6 +45,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         // Existing events and price lists keep their behaviour.
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
         SafeDefaults => vec![],
+        Presale => vec![],
         AddOnDoors => when(|sale, _| is_in_use(sale) && sale.has_add_on_door()),
         EmptyConditions => when(|sale, _| {
             is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())

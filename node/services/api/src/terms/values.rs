@@ -165,7 +165,12 @@ pub(super) fn is_list(path: &[&str]) -> bool {
 }
 
 pub(super) fn is_time(path: &[&str]) -> bool {
-    matches!(path, ["type" | "rule" | "entry" | "batch", "from" | "until"] | ["reminder", "at" | "sale_opens"])
+    matches!(
+        path,
+        ["type" | "rule" | "entry" | "batch", "from" | "until"]
+            | ["reminder", "at" | "sale_opens"]
+            | ["presale", "until"]
+    )
 }
 
 /// Returns the ID or name that identifies a ticket type, rule or fee in its list.

@@ -23,6 +23,12 @@ impl Dates {
         self.0.iter().map(|it| it.event.event_id).collect()
     }
 
+    /// Returns the date whose presale ends last, if any is still in one.
+    pub fn last_presale(&self) -> Option<Arc<Sale>> {
+        let in_presale = self.0.iter().filter(|it| it.offer.presale_until_ms > 0);
+        in_presale.max_by_key(|it| it.offer.presale_until_ms).cloned()
+    }
+
     /// Returns the first date's offer for season tickets, with the prices of all dates added up.
     pub async fn offer(&self, cx: &Context) -> Result<Arc<Sale>, Error> {
         let reads = self.ids().into_iter().map(|event_id| {
