@@ -185,7 +185,8 @@ impl Sale {
             let channel = Some(old.channel);
             let context = SaleContext { channel, now_ms };
             let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));
-            return self.seating.compose(cmd, &closed, context, &spare);
+            let tickets = self.seating.compose(cmd, &closed, context, &spare)?;
+            return self.unless_departed(tickets, now_ms);
         }
         if cmd.options.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);

@@ -9,6 +9,7 @@
 
 use super::{PlaceHold, Request};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
 use crate::sale::{Sale, SaleAction};
@@ -53,6 +54,19 @@ impl Sale {
         let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
         let context = SaleContext { channel, now_ms };
         let composed = self.seating.compose(cmd, &closed, context, &spare)?;
-        Ok((terms, composed))
+        Ok((terms, self.unless_departed(composed, now_ms)?))
+    }
+
+    /// Releases the picked places if a trip's scheduled departure has passed. Only the counter, which sees the vehicle,
+    /// still sells it.
+    pub(super) fn unless_departed(&mut self, tickets: PickedTickets, now_ms: u64) -> Result<PickedTickets, Rejection> {
+        let has_departed = |section: &u16| self.departs_ms(*section).is_some_and(|at_ms| at_ms <= now_ms);
+        match tickets.heads.iter().map(|it| it.section).find(has_departed) {
+            Some(section) if self.has(Feature::DepartedTrips) => {
+                self.seating.cancel_pick(tickets.picked);
+                Err(Rejection::SectionNotOnSale { section, from_ms: 0 })
+            }
+            _ => Ok(tickets),
+        }
     }
 }

@@ -142,3 +142,12 @@ fn a_longer_trip_keeps_its_seat_and_counts_in_a_batch_with_its_new_legs_only() {
     let order = event.deal(longer(3), None).unwrap();
     assert_eq!(event.total(order), 12 * 600);
 }
+
+#[test]
+fn trip_is_not_sold_after_its_departure() {
+    let mut event = train(1, 1, 2);
+    // The train leaves Hamburg at the event's start, and Hannover 77 minutes later.
+    event.now_ms = event.sale.event_starts_ms().unwrap() + 60_000;
+    assert_eq!(travel(&mut event, (0, 3), best(1)), Err(SectionNotOnSale { section: 0, from_ms: 0 }));
+    assert!(travel(&mut event, (1, 3), best(2)).is_ok());
+}

@@ -68,6 +68,7 @@ impl Sale {
         let section = sections.into_iter().find(|it| {
             self.passes_by(self.after_sale.timetable.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
                 || self.passes_by(self.section_entry_ends_ms(*it), later_ms)
+                || self.passes_by(self.departs_ms(*it), later_ms)
         })?;
         Some(Rejection::SectionNotOnSale { section, from_ms: 0 })
     }

@@ -46,7 +46,6 @@ pub(crate) fn chooser(request: &PickerRequest, line: &api::GetInventoryResponse)
             }
         }
         @if let Some((from, to)) = ends {
-            // After the scheduled departure, only warn: the train may be late, so the trip stays on sale.
             @if crate::timetable::stop_ms(&request.sale.event, line, from).is_some_and(|at_ms| at_ms < confirmed_ms() as i64) {
                 (ui::notice(Tone::Warning, cx.t("kinds.departed")))
             }
