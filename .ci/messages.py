@@ -18,7 +18,7 @@ OMITTED = {
     "payments.wait": {"key"},
 }
 # No code uses these. They stay because a node refuses an operator's language file that has an unknown ID.
-RETIRED = {"sell.group_online", "shared.upgrade"}
+RETIRED = {"gate.renumbered", "sell.group_online", "shared.upgrade"}
 
 
 def read(*patterns: str) -> str:

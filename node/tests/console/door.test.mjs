@@ -330,7 +330,7 @@ test("a phone names another night's ticket, works in one tab, and wipes itself o
 
 test("a typed API key can check everybody out, and is not stored beyond the tab", async (t) => {
   const [id, page] = [await theatre("Lulu"), await tab(t, { key: null })];
-  await rig.node.sell(id, 1, { name: "Ada Example" });
+  const [{ typed_number: number }] = (await rig.node.sell(id, 1, { name: "Ada Example" })).tickets;
   await page.goto(`${rig.node.url}/gate`);
   await page.getByLabel("API key").fill(rig.node.key);
   await press(page, "Continue");
@@ -338,7 +338,8 @@ test("a typed API key can check everybody out, and is not stored beyond the tab"
   await page.getByLabel("Gate name").fill("west");
   await press(page, "Start scanning");
   await page.getByText("Ready to work offline").waitFor();
-  assert.match(await scan(page, "1-1"), /Check the date.*Checked in/s);
+  assert.match(await scan(page, "1-1"), /five letters/);
+  assert.doesNotMatch(await scan(page, number), /five letters/);
   await contact(page);
   await page.getByText("Inside: 1").click();
   await inspect(page, "door-inside");

@@ -6,6 +6,7 @@
 //!
 //! A transfer or a reissue changes the last three. `generation` here is always `Sale::number_generation`.
 
+use onsale_domain::check_in::Reason;
 use onsale_domain::ids::OrderId;
 use onsale_domain::{Sale, TicketNumber};
 use sha2::{Digest as _, Sha256};
@@ -62,11 +63,10 @@ impl TicketId {
         }
     }
 
-    /// Refuses a number that a person typed without letters, if only they distinguish it from an earlier number.
-    pub fn bare_number_refusal(text: &str, generation: u16) -> Option<Verdict> {
+    /// Refuses a number that a person typed without letters, because anybody can guess one.
+    pub fn bare_number_refusal(text: &str) -> Option<Verdict> {
         let (_, letters) = split(text)?;
-        (letters.is_empty() && generation > 0)
-            .then(|| Verdict { advice: onsale_units::message!("gate.renumbered"), ..Verdict::reissued() })
+        letters.is_empty().then(|| Verdict::refusal(Reason::Invalid, onsale_units::message!("gate.letters")))
     }
 
     /// Reads a ticket's ID or current number, if it belongs to an order of the sale.

@@ -93,8 +93,7 @@ impl Scanner {
         let id: TicketId = found.ticket.parse().ok()?;
         let generation = self.number_generations.get(&TicketId::short(id.number));
         let generation = generation.copied().unwrap_or(0);
-        id.number_refusal(self.event_id(), typed, generation)
-            .or_else(|| TicketId::bare_number_refusal(typed, generation))
+        id.number_refusal(self.event_id(), typed, generation).or_else(|| TicketId::bare_number_refusal(typed))
     }
 
     /// Verifies a code, or looks it up among the imported barcodes.

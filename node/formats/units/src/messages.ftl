@@ -128,6 +128,7 @@ console-detail-gate-or = { $one } or { $other }
 console-detail-gate-other = wrong performance: the ticket is for another event
 console-detail-gate-pause = { $entered }; may enter again in { $duration }
 console-detail-gate-reissued = the ticket was reissued: ask for the new barcode
+console-detail-gate-letters = enter the number with its five letters, or find the ticket by name
 console-detail-gate-renumbered = the ticket has a new number: enter it with its five letters
 console-detail-gate-reset = the barcode was issued before the event was reset
 console-detail-gate-rotating = only the rotating code is valid: ask for the mobile ticket

@@ -186,7 +186,6 @@ export async function checkInForm({ path, signal, zone }, doors, reserved, onCha
         answers,
         advice && h("p", { class: "sentence" }, detail(advice)),
         // Without its check letters, the number could be from another performance's ticket.
-        passes && isBare && h("p", {}, t("gate.date")),
       ),
       passes && !query && bar(undoButton(id, scan)),
     );

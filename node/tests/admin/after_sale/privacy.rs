@@ -170,7 +170,8 @@ fn each_role_sees_what_it_needs_and_a_gate_learns_only_match_or_no_match() {
     let error = sale.set_holder(&sale.shop, other).unwrap_err();
     assert!(error.ends_with("KEY_REUSED"));
     check_roles(&sale);
-    check_gates(&sale, &sale.block_on(sale.shop.tickets(&ada))[0].code);
+    let [of_ada, of_bob] = [&ada, &bob].map(|order| sale.block_on(sale.shop.tickets(order)));
+    check_gates(&sale, &of_ada[0].code, [&of_ada[0].typed_number, &of_bob[1].typed_number]);
     // Only the leader decides about a number without its letters.
     let number = sale.block_on(sale.shop.tickets(&bob))[0].typed_number.clone();
     check_wrong_master_key(&mut sale, &ada, &number);
@@ -223,7 +224,7 @@ fn check_roles(sale: &TestSale) {
     assert_eq!(exported["entries"], json!([]));
 }
 
-fn check_gates(sale: &TestSale, code: &str) {
+fn check_gates(sale: &TestSale, code: &str, [ada, unnamed]: [&str; 2]) {
     let api = sale.local.api();
     let scan = |number: &str, document: Option<&str>| {
         let body = json!({ "gate": "north", "number": number, "document": document });
@@ -244,7 +245,8 @@ fn check_gates(sale: &TestSale, code: &str) {
     // After asking for a document, `onsale gate` accepts either the document or the next visitor's ticket.
     let (needed, differs) = ("STOP  document_needed", "STOP  document_differs");
     let next_visitor = [needed, "STOP  document_unknown", needed, differs];
-    sale.assert_gate(1, "number", "1-1\n2-2\n1-1\n+X1\n", &next_visitor);
+    sale.assert_gate(1, "number", &format!("{ada}\n{unnamed}\n{ada}\n+X1\n"), &next_visitor);
+    sale.assert_gate(1, "number", "1-1\n", &["STOP  invalid"]);
     let retyped = format!("{code}\nX2\nc01x 00t47\n");
     let expected = [needed, differs, "ENTER Ada Quillfeather"];
     sale.assert_gate(1, "code", &retyped, &expected);

@@ -63,7 +63,6 @@ async function find(bundle, { by, text }, nowMs) {
   // Here `proof` is the reason why the code could not be read.
   if (proof) return ["invalid", proof];
   const typed = readNumber(text);
-  // The five check letters are optional.
   if (!typed || ![0, 5].includes(typed.letters.length)) {
     return ["invalid", sentence("gate.number", "not a valid ticket number: enter one like 1042-3-KQFMB")];
   }
@@ -72,8 +71,8 @@ async function find(bundle, { by, text }, nowMs) {
   /** @param {number} generation */
   const isOf = async (generation) =>
     typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number, generation));
-  if (!typed.letters && current) {
-    return ["revoked", sentence("gate.renumbered", "the ticket has a new number: enter it with its five letters")];
+  if (!typed.letters && ticket) {
+    return ["invalid", sentence("gate.letters", "enter the number with its five letters, or find the ticket by name")];
   }
   if (typed.letters && !(await isOf(current))) {
     for (let earlier = 0; earlier < current; earlier++) if (await isOf(earlier)) return reissued();

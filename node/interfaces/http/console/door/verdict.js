@@ -5,7 +5,7 @@
 import { fill, h } from "../dom.js";
 import { detail, inLanguage, seatName, t, word } from "../text.js";
 import { answersLine } from "./answers.js";
-import { readNumber, staticCode, ticketId } from "./codes.js";
+import { staticCode, ticketId } from "./codes.js";
 import { device, title } from "./device.js";
 import { NOT_FOUND } from "./judge.js";
 import { byNumber, list } from "./list.js";
@@ -51,17 +51,13 @@ export function listedName(id) {
  * @param {import("./judge.js").Claim} claim
  * @param {Verdict} verdict
  */
-function wording({ by, text }, { passes, reason, advice, exit, isOffline }) {
+function wording({ text }, { passes, reason, advice, exit, isOffline }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
   // An exit accepts used tickets too, so it must not look or sound like an entry.
   if (passes && exit) return ["out", t("scanner.goodbye"), ""];
   // The event requires ID documents, which only the server can check, so staff compare the name themselves.
   if (passes && isOffline && offlineBundle()?.real_names) {
     return ["unknown", t("scanner.identify"), t("scanner.compare")];
-  }
-  // Without its check letters, the number could be from another performance's ticket.
-  if (passes && by === "number" && !readNumber(text)?.letters) {
-    return ["unknown", t("scanner.date"), t("scanner.date.hint")];
   }
   if (passes) return ["yes", t("scanner.enter"), ""];
   if (isOffline && advice === NOT_FOUND) return ["no", t("scanner.stop"), t("scanner.nothing.offline")];

@@ -160,7 +160,7 @@ impl Admin {
         Ok(Verdict::refusal(Reason::Rules, message))
     }
 
-    /// Refuses a typed number without letters if the ticket's letters have changed. Programs may omit them.
+    /// Refuses a typed number without letters if it is that of a valid ticket. Programs may omit them.
     pub async fn bare_number_refusal(&self, event_id: u64, typed: Option<String>) -> Answer<Option<Verdict>> {
         let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else {
             return Ok(None);
@@ -171,7 +171,7 @@ impl Admin {
             if sale.ticket(number).is_err() || Claim::unsigned_in(sale, &text).is_some() {
                 return None;
             }
-            TicketId::bare_number_refusal(&text, sale.number_generation(number))
+            TicketId::bare_number_refusal(&text)
         };
         self.query(event_id, check).await
     }

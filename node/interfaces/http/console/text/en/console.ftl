@@ -221,7 +221,6 @@ console-gate-ambiguous = Several tickets match
 console-gate-blocked = Blocked
 console-gate-canceled = Refunded or cancelled
 console-gate-conflicts = Offline scan conflicts: { $count }
-console-gate-date = This number has no letters. Check the date on the ticket.
 console-gate-document = ID document number
 console-gate-document_differs = ID does not match
 console-gate-document_locked = Too many failed attempts

@@ -205,7 +205,6 @@ console-gate-ambiguous = 匹配到多张门票
 console-gate-blocked = 已冻结
 console-gate-canceled = 已退票或已取消
 console-gate-conflicts = 离线验票冲突：{ $count }
-console-gate-date = 此票号不含字母，请核对票面日期。
 console-gate-document = 证件号码
 console-gate-document_differs = 证件与持票人不符
 console-gate-document_locked = 证件号码错误次数过多

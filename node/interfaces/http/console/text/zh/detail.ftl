@@ -123,6 +123,7 @@ console-detail-gate-or = { $one }或{ $other }
 console-detail-gate-other = 场次不符：这是其他活动的票
 console-detail-gate-pause = { $entered }；{ $duration }后可再次入场
 console-detail-gate-reissued = 此票已补发，请观众出示新条码
+console-detail-gate-letters = 请连同五个字母一起输入票号，或按姓名查找门票
 console-detail-gate-renumbered = 此票的票号已更新，请连同五个字母一起输入
 console-detail-gate-reset = 此条码签发于活动重置之前
 console-detail-gate-rotating = 仅动态码有效，请观众出示手机票
