@@ -83,6 +83,29 @@ fn pairing_serves_one_phone_at_its_events_and_doors_until_it_ends() {
 }
 
 #[test]
+fn pairing_follows_a_postponement_unless_it_ends_before_the_event() {
+    let node = TestNode::start();
+    let event = node.add_event(OPERA);
+    let start_on = |day: &str| {
+        let change = json!({ "starts_at": format!("{day}T19:00:00Z") });
+        node.call_ok("PATCH", &format!("/v1/events/{event}"), &change.to_string());
+    };
+    start_on("2083-03-01");
+    let [key, early] = [None, Some("2083-02-01T00:00:00Z")].map(|until| {
+        let request = json!({ "name": "Sam", "events": [event], "until": until });
+        pair(&node, &node.post("/v1/gate/pairings", &request.to_string()), "a").json()["key"].take()
+    });
+    let until_ms = |key: &Value| {
+        let device = node.call_as(key.as_str().unwrap(), "GET", "/v1/gate/device", "");
+        device.json()["until_ms"].as_u64().unwrap()
+    };
+    let before = [&key, &early].map(until_ms);
+    start_on("2083-04-01");
+    let after = [&key, &early].map(until_ms);
+    assert!(after[0] >= before[0] + 30 * 86_400_000 && after[1] == before[1], "{before:?} {after:?}");
+}
+
+#[test]
 fn door_finds_buyers_counts_them_and_refuses_test_tickets() {
     let node = TestNode::start();
     let event = node.add_event(OPERA);

@@ -126,7 +126,7 @@ async fn expiry_ms(
     let Some(until) = until else {
         let mut last_ms = admin.now_ms();
         for event in events {
-            last_ms = last_ms.max(event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64);
+            last_ms = last_ms.max(last_time_ms(event));
             // Entry rules may admit people for days after the start.
             if let Ok(replica) = admin.replica(event.sale_id) {
                 let end = admin.read(&replica, move |sale, _| sale.retention_starts_ms(last_ms));
@@ -142,6 +142,39 @@ async fn expiry_ms(
     }
     admin.must_not_outlive(caller, until_ms)?;
     Ok(until_ms)
+}
+
+/// Extends the pairings that last until a day after an event, so that they do so after its postponement too. One that
+/// was given an earlier end keeps it. `entry_ends_ms` is the end of the last entry rule on the new date.
+pub(crate) async fn follow_postponement(
+    admin: &Admin,
+    old: &SaleEntry,
+    new: &SaleEntry,
+    entry_ends_ms: u64,
+) -> Answer<()> {
+    let covers_ms = (last_time_ms(old) + AFTER_EVENT_MS).max(admin.now_ms());
+    let until_ms = last_time_ms(new).max(entry_ends_ms) + AFTER_EVENT_MS;
+    let map = admin.map();
+    for before in map.keys.values() {
+        if let Some((_, access, limits)) = as_pairing(before)
+            && limits.events.contains(&new.sale_id)
+            && access.organiser == new.organiser
+            && (covers_ms..until_ms).contains(&limits.until_ms)
+        {
+            let access = Access {
+                // A code that no phone has used still expires after its ten minutes.
+                until_ms: if limits.is_paired { until_ms } else { access.until_ms },
+                pairing: Some(Box::new(PairingLimits { until_ms, ..limits.clone() })),
+                ..access.clone()
+            };
+            admin.replace_key(before, &ApiKey { access: Some(access), ..before.clone() }).await?;
+        }
+    }
+    Ok(())
+}
+
+fn last_time_ms(event: &SaleEntry) -> u64 {
+    event.starts_at_ms.max(event.details.ends_at_ms).max(0) as u64
 }
 
 /// Enforces the limit on an organiser's pairings, and removes up to two expired ones. Removing two for each new pairing

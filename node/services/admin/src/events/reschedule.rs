@@ -24,6 +24,7 @@ use onsale_units::Message;
 use onsale_units::text::same_in_order;
 
 use crate::Admin;
+use crate::box_office::pairing;
 use crate::commands::step;
 
 /// How long buyers can ask for a refund if the event has no start in the future.
@@ -184,6 +185,11 @@ impl Admin {
         renamed.details.zone.clone_from(&new.details.zone);
         if renamed != old {
             self.store_description(renamed, sets_zone).await?;
+        }
+        // This comes first, because a retry can no longer tell that the event has moved.
+        if new.starts_at_ms > old.starts_at_ms {
+            let entry_ends_ms = entry_rules.iter().map(|it| it.until_ms).max().unwrap_or(0);
+            Box::pin(pairing::follow_postponement(self, &old, &new, entry_ends_ms)).await?;
         }
         let moved = (sale.has_policy && policy != sale.policy).then(|| Arc::clone(&policy));
         Box::pin(self.store_schedule(&new, moved, key)).await?;
