@@ -20,6 +20,7 @@ mod part;
 pub mod queries;
 pub mod renewal;
 pub mod round;
+mod standing;
 mod table;
 
 pub use crate::bounds::PINNED_MS;

@@ -37,6 +37,7 @@ mod questions;
 mod queue;
 mod railway;
 mod referrals;
+mod renewals;
 mod returns;
 mod reversals;
 mod schedule;

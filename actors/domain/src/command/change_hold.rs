@@ -180,6 +180,7 @@ impl Sale {
 
     fn pick_tickets(&mut self, cmd: &PlaceHold<'_>, old: &Hold) -> Result<PickedTickets, Rejection> {
         let now_ms = self.now_ms;
+        self.check_kept_standing(cmd.lines)?;
         if self.seating.has_inventory() {
             self.seating.check_composed_terms(cmd, old.channel, now_ms)?;
             let channel = Some(old.channel);

@@ -167,6 +167,9 @@ impl Sale {
         if !is_exempt && room.is_some_and(|room| !cart.is_in_house || room.visitor_counts().waiting > 0) {
             return Err(Rejection::QueueRequired);
         }
+        if !is_exempt {
+            self.check_kept_standing(cmd.lines)?;
+        }
         // A ticket can span several places, and `heads` has the first of each. `weight` counts both tickets and places.
         let PickedTickets { picked, heads, trip, weight } = self.pick_places(cmd, channel, is_exempt)?;
         // Zero tickets skips the buyer's limit. The places still count against the channel's quota.

@@ -59,6 +59,7 @@ impl Sale {
         let renewals = &mut self.extensions.renewals;
         Arc::make_mut(&mut renewals.offers).period = period.clone();
         renewals.due_ms = Some(period.until_ms.min(TIME_MAX_MS));
+        self.count_kept_standing();
         self.end_renewals_if_due(changes);
         no_seats()
     }

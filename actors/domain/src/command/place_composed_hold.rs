@@ -50,6 +50,7 @@ impl Sale {
         }
         let tickets = terms.seats;
         (self.seating).check_limits(partner, cmd.buyer, channel, LimitUsage { tickets, places: 0 })?;
+        self.check_kept_standing(cmd.lines)?;
         let channel = Some(channel);
         let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
         let context = SaleContext { channel, now_ms };

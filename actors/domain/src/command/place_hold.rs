@@ -226,6 +226,7 @@ impl Sale {
         let terms = self.seating.check_terms(cmd, request.channel, self.now_ms)?;
         self.check_pass(cmd, request.partner, terms.seats)?;
         self.seating.check_limits(request.partner, cmd.buyer, request.channel, LimitUsage::from_seats(terms.seats))?;
+        self.check_kept_standing(cmd.lines)?;
         Ok(terms)
     }
 }

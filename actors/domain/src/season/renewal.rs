@@ -30,6 +30,8 @@ pub struct Renewals {
     pub invitation: Option<Arc<Invitation>>,
     /// The orders that this event has sent the invitation to.
     pub invited: Arc<BTreeSet<OrderId>>,
+    /// The places of each standing area that await a renewal. Needs `Feature::KeptStandingPlaces`.
+    pub kept_standing: Arc<BTreeMap<u16, u32>>,
 }
 
 /// The facts that all events of both seasons share.
@@ -57,7 +59,7 @@ pub struct Offers {
 pub struct Offer {
     /// The old order.
     pub order: OrderId,
-    /// Each with its ticket type. A standing place has seat 0, and is not kept. An empty list withdraws the offer.
+    /// Each with its ticket type. A standing place has seat 0. An empty list withdraws the offer.
     pub places: Vec<(SeatRef, String)>,
 }
 
@@ -73,7 +75,7 @@ pub struct Invitation {
     pub shop_url: String,
 }
 
-stored!(Renewals: due_ms offers invitation invited);
+stored!(Renewals: [532: 1 kept_standing] due_ms offers invitation invited);
 stored!(Period: previous until_ms secret);
 stored!(Offers: period all holds orders email_changes);
 stored!(Offer: order places);
@@ -173,6 +175,9 @@ impl Sale {
         let offers = &mut self.extensions.renewals.offers;
         if offers.orders.contains_key(&hold) {
             Arc::make_mut(offers).orders.insert(hold, Some(order));
+            if !self.extensions.renewals.kept_standing.is_empty() {
+                self.count_kept_standing();
+            }
         }
     }
 
@@ -180,6 +185,7 @@ impl Sale {
     pub(crate) fn end_renewals_if_due(&mut self, changes: &mut Vec<Change>) {
         let (due_ms, now_ms) = (&mut self.extensions.renewals.due_ms, self.now_ms);
         if due_ms.take_if(|due_ms| *due_ms <= now_ms).is_some() {
+            self.extensions.renewals.kept_standing = Arc::default();
             let _seats = self.unblock_purpose(PURPOSE, changes);
         }
     }
@@ -200,6 +206,9 @@ impl Sale {
                 offers.holds.insert(*code, *hold);
                 offers.orders.insert(*hold, order);
             }
+        }
+        if !self.extensions.renewals.kept_standing.is_empty() {
+            self.count_kept_standing();
         }
     }
 }

@@ -73,7 +73,11 @@ impl Offer {
         }
         let add_ons = supply.iter().filter(|place| place.is_add_on);
         let add_ons: Vec<PriceLocation> = add_ons.map(price_location).collect();
+        let mut kept = 0;
         for place in &mut supply {
+            let for_renewals = place.available.min(sale.kept_standing(place.section));
+            place.available -= for_renewals;
+            kept += for_renewals;
             if let Ok(at) = sections.binary_search_by_key(&place.section, |it| it.section) {
                 place.available = place.available.min(sections[at].tickets);
             }
@@ -87,7 +91,7 @@ impl Offer {
         let train_line = sale.inventory().line.iter();
         let fares = train_line.flat_map(|line| line.fares.iter().flatten().copied());
         let mut offer = Offer {
-            tickets: tickets.min(quota_left),
+            tickets: tickets.saturating_sub(kept).min(quota_left),
             later: quota_left.min(later.clone().map(|it| it.later).sum()),
             next_batch_ms: later.map(|it| it.next_batch_ms).min().unwrap_or(0),
             channel,

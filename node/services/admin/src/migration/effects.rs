@@ -45,6 +45,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         // Existing events and price lists keep their behaviour.
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
         SafeDefaults => vec![],
+        KeptStandingPlaces => vec![],
         DepartedTrips => when(|sale, _| is_selling(sale) && sale.inventory().line.as_ref().is_some_and(|it| !it.minutes.is_empty())),
         Presale => vec![],
         AddOnDoors => when(|sale, _| is_in_use(sale) && sale.has_add_on_door()),

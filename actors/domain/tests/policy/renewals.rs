@@ -1,0 +1,46 @@
+//! Tests that standing places are kept for the holders of last season's tickets.
+
+use onsale_domain::command::{Command, CounterCart, HoldLine, PlaceHold, Service};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_domain::rejection::Rejection;
+use onsale_domain::season::renewal::{Offer, Period};
+
+use crate::policy::shop::{DAY_MS, Shop};
+
+fn hold(shop: &mut Shop, quantity: u16) -> Result<(), Rejection> {
+    let hold = HoldId(shop.next_id());
+    let lines = &[HoldLine::General { section: 0, quantity }];
+    let place = PlaceHold {
+        hold,
+        buyer: BuyerId(hold.0),
+        ttl_ms: 0,
+        lines,
+        seats: &[],
+        sections: &[],
+        token: None,
+        options: None,
+    };
+    shop.apply(Command::PlaceHold(place))
+}
+
+#[test]
+fn standing_places_are_kept_until_the_deadline() {
+    let shop = &mut Shop::new("");
+    let period = Period { previous: "2025".into(), until_ms: shop.now_ms + DAY_MS, secret: 7 };
+    let offer = |order, count| Offer {
+        order: OrderId(order),
+        places: vec![(SeatRef { section: 0, seat: 0 }, String::new()); count],
+    };
+    // The section has 400 places.
+    shop.run(Service::OfferRenewals { period: period.clone(), offers: vec![offer(901, 2), offer(902, 397)] });
+    assert!(matches!(hold(shop, 2), Err(Rejection::SoldOut { free: 1, .. })));
+    assert_eq!(hold(shop, 1), Ok(()));
+    assert!(matches!(hold(shop, 1), Err(Rejection::SoldOut { free: 0, .. })));
+
+    let lines = vec![HoldLine::General { section: 0, quantity: 2 }];
+    let cart = Box::new(CounterCart { lines, ..CounterCart::default() });
+    shop.run(Service::HoldRenewal { hold: HoldId(900), buyer: BuyerId(900), code: period.code(OrderId(901)), cart });
+
+    shop.now_ms = period.until_ms;
+    assert_eq!(hold(shop, 4), Ok(()));
+}
