@@ -52,7 +52,7 @@ pub enum Privacy {
 }
 
 #[derive(Args, Debug, Serialize)]
-#[command(group(ArgGroup::new("known_by").args(["subject", "email", "phone", "document", "entry", "name"]).required(true)))]
+#[command(group(ArgGroup::new("known_by").args(["subject", "email", "phone", "document", "entry", "order", "name"]).required(true)))]
 pub struct Person {
     /// Only data supplied by this partner. Use 0 for in-house data.
     #[arg(long = "partner", value_name = "ID")]
@@ -72,9 +72,25 @@ pub struct Person {
     /// Entry ID, from `privacy find`.
     #[arg(long)]
     entry: Option<String>,
+    /// The buyer of an order, with the rest of the purchase.
+    #[arg(long, value_name = "EVENT_ID/ORDER_ID", value_parser = parse_order)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    order: Option<Order>,
     /// Full name. Only `privacy find` accepts it.
     #[arg(long)]
     name: Option<String>,
+}
+
+#[derive(Clone, Debug, Serialize)]
+struct Order {
+    event_id: u64,
+    order_id: String,
+}
+
+fn parse_order(text: &str) -> Result<Order, &'static str> {
+    let order =
+        text.split_once('/').and_then(|(event, id)| Some(Order { event_id: event.parse().ok()?, order_id: id.into() }));
+    order.ok_or("must be an event ID and an order ID, separated by a slash")
 }
 
 fn purposes() -> [PossibleValue; 3] {

@@ -118,6 +118,26 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   assert.equal(await confirmations(manager, "Sent").count(), 2);
 });
 
+test("an erasure leads to the orders that have only the buyer's name, and erases them too", async (t) => {
+  const [id, name] = [await rig.node.theatre("Otello"), "Yolanda Vexley"];
+  const order = await rig.node.sell(id, 1, { name, email: "yolanda@buyer.example" });
+  const nameOnly = await rig.node.sell(id, 1, { name });
+  const page = await tab(t, { key: await rig.node.organiser("Opera") });
+  for (const [{ order_id }, others] of [
+    [order, [nameOnly.order_id]],
+    [nameOnly, []],
+  ]) {
+    await go(page, `#/events/${id}/orders/${order_id}`);
+    await page.getByText("Privacy requests").click();
+    await press(page, "Erase personal data");
+    await page.getByText("This cannot be undone").waitFor();
+    assert.deepEqual(await page.locator("dialog[open] li a").allInnerTexts(), others);
+    await fillIn(page, {}, "Erase personal data");
+    await page.getByText("Privacy requests").waitFor({ state: "detached" });
+  }
+  assert.deepEqual((await rig.node.call("POST", "/v1/subjects/search", { name })).entries, []);
+});
+
 test("tickets and the receipt print alone, on A4 and on 80 mm", async (t) => {
   const id = await rig.node.theatre("Aida");
   await rig.node.call("PUT", `/v1/events/${id}/prices`, prices("tax = 7"));

@@ -4,6 +4,7 @@ import { get, send, withQuery } from "./api.js";
 import { action, dialog, form, formDialog, notify, submit } from "./ask.js";
 import { callout, saveFile } from "./components.js";
 import { bar, button, check, fill, h, input, mutedText } from "./dom.js";
+import { namesakes } from "./order/privacy.js";
 import { table } from "./table.js";
 import { t } from "./text.js";
 
@@ -104,11 +105,12 @@ export function customerActions(page, customer) {
     const found = await send("POST", `${path}/export`);
     saveFile("personal-data.json", new Blob([JSON.stringify(found, null, 2)], { type: "application/json" }));
   }
-  const erase = () =>
+  const erase = async () =>
     formDialog(
       t("buyer.erase"),
       [
         mutedText(t("customer.erase.hint", { addresses: [addressOf(customer), ...customer.merged].join(", ") })),
+        await namesakes(customer.name, customer.history),
         mutedText(t("invoices.kept")),
       ],
       async (_, key) => {
@@ -123,6 +125,6 @@ export function customerActions(page, customer) {
     button(t("customer.merge"), () => findDuplicate(customer, merge)),
     customer.merged.length > 0 && button(t("customer.separate"), separate),
     action(t("buyer.export"), download),
-    button(t("buyer.erase"), erase),
+    action(t("buyer.erase"), erase),
   );
 }

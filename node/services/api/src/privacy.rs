@@ -6,7 +6,7 @@ mod person;
 pub mod receipt;
 
 pub use self::person::{OptIn, Person};
-use onsale_domain::ids::PartnerId;
+use onsale_domain::ids::{OrderId, PartnerId};
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -29,6 +29,8 @@ pub enum Criterion {
     Text(Field, String),
     /// An event's ID and the number of an envelope (an encrypted record) in that event.
     Entry(u64, u32),
+    /// The buyer of an order in this event, with the other orders of the purchase.
+    Order(u64, OrderId),
 }
 
 impl Criterion {

@@ -142,7 +142,9 @@ impl Search {
     /// Returns the matching entries, all other entries of their subjects, and the older entries that these replaced.
     pub async fn find(&self, wanted: &Criterion) -> Result<Findings, SearchFailure> {
         let mut findings = self.matching(wanted).await?;
-        if !matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
+        if let Criterion::Order(event_id, order) = wanted {
+            findings.add(self.of_purchase(*event_id, *order).await?);
+        } else if !matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
             let others = self.of_subjects(&findings, |_| true).await?;
             findings.add(others);
         }

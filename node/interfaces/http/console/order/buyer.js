@@ -1,12 +1,13 @@
-// The buyer of an order: correcting the contact details, resending the tickets, and exporting or erasing personal data.
+// The buyer of an order: correcting the contact details, and resending the tickets.
 
-import { get, send } from "../api.js";
+import { get, send, withQuery } from "../api.js";
 import { action, formDialog, notify, rethrowPartial, submit } from "../ask.js";
-import { callout, panel, saveFile } from "../components.js";
+import { callout, panel } from "../components.js";
 import { bar, check, field, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { languageName, languagesOf } from "../setup/languages.js";
 import { t } from "../text.js";
+import { privacyButtons } from "./privacy.js";
 
 /**
  * Skips a date of a season ticket that was cancelled or that the clerk cannot see.
@@ -102,38 +103,17 @@ export async function openContactDialog(page, eventId, orderId) {
 }
 
 /**
- * Returns the buttons for export and erasure, which cover all of the organiser's events.
- * @param {Page} page
- * @param {string} mail
- */
-function privacyButtons(page, mail) {
-  async function download() {
-    const found = await send("POST", "/v1/subjects/export", { email: mail });
-    saveFile("personal-data.json", new Blob([JSON.stringify(found, null, 2)], { type: "application/json" }));
-  }
-  async function erase() {
-    const { entries } = await send("POST", "/v1/subjects/search", { email: mail });
-    formDialog(
-      t("buyer.erase"),
-      [mutedText(t("buyer.erase.hint", { email: mail, entries: entries.length })), mutedText(t("invoices.kept"))],
-      (_, key) => send("POST", "/v1/subjects/erase", { email: mail }, key).then(page.reload),
-      submit(t("buyer.erase"), "danger"),
-    );
-  }
-  return h(
-    "details",
-    {},
-    h("summary", {}, t("buyer.privacy")),
-    bar(action(t("buyer.export"), download), action(t("buyer.erase"), erase)),
-  );
-}
-
-/**
  * @param {OrderView} view
  * @param {Record<string, any>} row The order's row in the list of orders.
  */
-export function buyer(view, { name, mail }) {
+export async function buyer(view, { name, mail }) {
   const { page, path, order } = view;
+  const ofOrder = { event: page.event.event_id, order_id: order.order_id };
+  // A name alone makes no customer, but a phone number does.
+  const hasHistory =
+    page.may("personal:read") &&
+    page.may("staff") &&
+    (mail || (await get(withQuery("/v1/customers", ofOrder), page.signal)).customers.length > 0);
   /** @param {string} key */
   async function resend(key) {
     await send("POST", `${path}/resend`, undefined, key);
@@ -143,16 +123,13 @@ export function buyer(view, { name, mail }) {
   return panel(
     { title: t("buyer.title"), icon: "user" },
     h("div", {}, name && h("p", {}, h("b", {}, name)), mail ? h("p", {}, mail) : mutedText(t("buyer.none"))),
-    page.may("personal:read") &&
-      page.may("staff") &&
-      (name || mail) &&
-      link(t("customer.open"), `#/customers?event=${page.event.event_id}&order_id=${order.order_id}`),
+    hasHistory && link(t("customer.open"), withQuery("#/customers", ofOrder)),
     page.may("orders:manage") &&
       order.tickets.length > 0 &&
       bar(
         action([icon("edit"), t("buyer.edit")], () => openContactDialog(page, page.event.event_id, order.order_id)),
         action([icon("mail"), t("buyer.resend")], resend),
       ),
-    page.may("personal:manage") && mail && privacyButtons(page, mail),
+    page.may("personal:manage") && (name || mail || hasHistory) && privacyButtons(view, name, mail),
   );
 }

@@ -140,7 +140,7 @@ export async function open(page) {
           list,
         ),
       ),
-      h("div", { class: "stack" }, buyer(view, row), answers, history?.element),
+      h("div", { class: "stack" }, await buyer(view, row), answers, history?.element),
     ),
   ];
 }

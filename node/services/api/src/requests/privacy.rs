@@ -4,12 +4,12 @@
 //! statement and a retention period. An *entry* is the data that one request supplied.
 
 use onsale_cluster::node::Indexes;
-use onsale_domain::ids::PartnerId;
+use onsale_domain::ids::{OrderId, PartnerId};
 use onsale_domain::vault::{KEEP_DAYS_MAX, Terms};
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::validate_text;
+use super::{id, validate_text};
 use crate::privacy::{Criterion, Field, receipt};
 use crate::problem::Problem;
 
@@ -33,7 +33,7 @@ struct ChangeTerm {
     keep_days: Option<u16>,
 }
 
-/// A person, identified by exactly one of subject, email, phone, document, entry and name.
+/// A person, identified by exactly one of subject, email, phone, document, entry, order and name.
 #[derive(Default, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(transform = super::also_named("email", "mail"))]
@@ -49,8 +49,17 @@ pub struct SubjectQuery {
     document: Option<String>,
     /// The ID of one entry.
     entry: Option<String>,
+    /// The buyer of this order. It covers the whole purchase, also if the buyer gave only a name.
+    order: Option<SubjectOrder>,
     /// Allowed only in searches, because several people can share a name.
     name: Option<String>,
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+struct SubjectOrder {
+    event_id: u64,
+    order_id: String,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -97,18 +106,21 @@ impl SubjectQuery {
             ("name", &self.name, Some(Field::Name)),
         ];
         let present = criteria.into_iter().filter_map(|(name, value, field)| Some((name, value.as_ref()?, field)));
-        match (&present.collect::<Vec<_>>()[..], &self.entry) {
-            ([], Some(id)) => {
-                Criterion::entry(id).ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3"))
+        match (&present.collect::<Vec<_>>()[..], &self.entry, &self.order) {
+            ([], None, Some(order)) => Ok(Criterion::Order(order.event_id, OrderId(id("order_id", &order.order_id)?))),
+            ([], Some(entry), None) => {
+                Criterion::entry(entry).ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3"))
             }
-            ([(name, value, Some(field))], None) => {
+            ([(name, value, Some(field))], None, None) => {
                 validate_text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
             }
-            ([_], None) => Err(Problem::bad_request(
+            ([_], None, None) => Err(Problem::bad_request(
                 "subject: requires partner_id, because each partner has its own customer \
                  numbers",
             )),
-            _ => Err(Problem::bad_request("specify exactly one of subject, email, phone, document, entry and name")),
+            _ => Err(Problem::bad_request(
+                "specify exactly one of subject, email, phone, document, entry, order and name",
+            )),
         }
     }
 

@@ -14,7 +14,7 @@ use onsale_domain::stored::Stored as _;
 use onsale_domain::vault::VaultEntry;
 use onsale_proto::cluster::v1::{FindEnvelopesRequest, FoundOrder};
 
-use super::{Search, SearchFailure, check_limit, leader};
+use super::{Findings, Search, SearchFailure, check_limit, leader};
 use crate::privacy::MasterKeys;
 
 const ORDERS_MAX: usize = 1_000;
@@ -25,6 +25,7 @@ pub struct Part {
     pub order: OrderId,
     pub state: FoundOrder,
     pub contact: Option<(VaultEntry, Person)>,
+    contact_number: Option<u32>,
     neighbours: BTreeSet<(SaleId, OrderId)>,
 }
 
@@ -69,6 +70,19 @@ impl Search {
         Ok(Purchase { buyer, parts, master })
     }
 
+    /// Returns the contacts of an order's purchase, and the entries that they own. An order without a contact has none.
+    pub(super) async fn of_purchase(&self, event_id: u64, order: OrderId) -> Result<Findings, SearchFailure> {
+        let parts = match self.purchase(event_id, order).await {
+            Err(SearchFailure::Rejected(Rejection::UnknownOrder)) => return Ok(Findings::default()),
+            purchase => purchase?.parts,
+        };
+        let contacts = Vec::from_iter(parts.iter().filter_map(|it| Some((it.event_id, it.contact_number?))));
+        let mut findings = self.of_contacts(&contacts).await?;
+        // The named order's contact is erased last, so that it leads a retry to the others.
+        findings.matched.retain(|it| contacts.last() == Some(it));
+        Ok(findings)
+    }
+
     async fn read_part(
         &self,
         event_id: u64,
@@ -98,7 +112,8 @@ impl Search {
             contact = Some((entry, person));
         }
         let neighbours = BTreeSet::from_bytes(&page.neighbours).unwrap_or_default();
-        Ok(page.order.map(|state| Part { event_id, order, state, contact, neighbours }))
+        let contact_number = page.envelopes.first().map(|it| it.number);
+        Ok(page.order.map(|state| Part { event_id, order, state, contact, contact_number, neighbours }))
     }
 }
 

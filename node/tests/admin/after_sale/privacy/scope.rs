@@ -1,6 +1,7 @@
 //! Which entries an export or an erasure covers, and when a node must not generate a master key.
 
 use super::*;
+use crate::admin::matrix::fixture::{OPERA, TestNode};
 
 impl TestSale {
     /// Calls a route as the operator, and retries until it succeeds, because the node may lag.
@@ -90,4 +91,23 @@ fn box_office_customer_ids_are_scoped_to_their_organiser() {
     }
     let erased = sale.call_ok("POST /v1/subjects/erase", json!({ "email": ADA.mail }));
     assert_eq!((&erased["erased"], &search()[0]["event_id"]), (&json!(1), &json!(circus)));
+}
+
+#[test]
+fn buyer_who_gave_only_a_name_is_reached_through_the_order() {
+    let node = TestNode::start();
+    let event_id = node.add_event(OPERA);
+    node.put_on_sale(event_id);
+    let [order, namesake] = [(); 2].map(|()| {
+        let cart = json!({ "lines": [{ "quantity": 1 }] });
+        let cart = node.post(&format!("/v1/events/{event_id}/counter/holds"), &cart.to_string());
+        let sale = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash", "name": ADA.name });
+        let sold = node.post(&format!("/v1/events/{event_id}/counter/orders"), &sale.to_string());
+        json!({ "order": { "event_id": event_id, "order_id": sold["order_id"] } }).to_string()
+    });
+    let export = |subject: &str| node.post("/v1/subjects/export", subject)["entries"].take();
+    assert_eq!(export(&order)[0]["texts"]["name"], ADA.name);
+    assert_eq!([(); 2].map(|()| node.post("/v1/subjects/erase", &order)["erased"].take()), [1, 0]);
+    assert_eq!(export(&order), json!([]));
+    assert_eq!(export(&namesake)[0]["texts"]["name"], ADA.name);
 }
