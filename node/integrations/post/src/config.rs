@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::directory::Directory;
 use crate::guard::Allowlist;
-use crate::route::Route;
+use crate::route::{self, Route};
 use crate::sms::{Sms, SmsService, Template, TemplateKind};
 use crate::smtp::{OAuthConfig, Smtp};
 use crate::webhook::Webhook;
@@ -109,6 +109,9 @@ pub struct DestinationConfig {
     pub ca_cert: String,
     /// Limits the destination to this partner's orders.
     pub partner: String,
+    /// Confirms that a webhook without `partner` and `organiser` is meant to get every partner's orders.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub all_partners: bool,
     /// Limits the destination to this organiser's events.
     pub organiser: String,
     /// The maximum number of messages per second.
@@ -133,9 +136,18 @@ impl DestinationConfig {
         }
     }
 
+    /// Returns whether this sends orders to another machine, although nothing says whose orders it may see.
+    pub fn lacks_scope(&self) -> bool {
+        let is_scoped = self.all_partners || !self.partner.is_empty() || !self.organiser.is_empty();
+        self.carries == PayloadKind::Orders && !is_scoped && !route::is_on_this_machine(&self.to)
+    }
+
     fn route(&self, allowlist: &Allowlist) -> Result<Route, String> {
         if !text::is_name(&self.name, 24) {
             return Err("name: must be 1 to 24 characters from a-z, 0-9, - and _".into());
+        }
+        if self.all_partners && !self.partner.is_empty() {
+            return Err("all_partners: cannot be combined with partner. Remove one of them".into());
         }
         if self.per_s == 0 {
             return Err("per_s: must be at least 1".into());
@@ -178,6 +190,7 @@ impl Default for DestinationConfig {
             templates: BTreeMap::new(),
             ca_cert: String::new(),
             partner: String::new(),
+            all_partners: false,
             organiser: String::new(),
             oauth: None,
             connections: None,

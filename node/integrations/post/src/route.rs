@@ -3,6 +3,7 @@
 //! A `Guard` prevents connections to private addresses that are not on the allowlist. `config.carries` is the kind of
 //! notification that the destination receives.
 
+use std::net::IpAddr;
 use std::path::PathBuf;
 
 use onsale_payments::signature::standard::Key;
@@ -43,6 +44,13 @@ impl Route {
             _ => Err(INVALID_URL.into()),
         }
     }
+}
+
+/// Returns whether a destination's `to` is a directory or a loopback address.
+pub fn is_on_this_machine(to: &str) -> bool {
+    let uri = to.parse::<Uri>().ok();
+    let host = uri.as_ref().and_then(Uri::host).unwrap_or_default().trim_matches(['[', ']']);
+    to.starts_with("file:") || host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback())
 }
 
 fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, Message> {

@@ -14,6 +14,7 @@ use onsale_domain::ids::{IdempotencyKey, PartnerId};
 use onsale_domain::options::EventOptions;
 use onsale_domain::policy::Policy;
 use onsale_domain::price::List;
+use onsale_post::DestinationConfig;
 use onsale_prices::policy::PolicyContext;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::Message;
@@ -22,6 +23,18 @@ use crate::Admin;
 use crate::events::prices::reject_redacted;
 use crate::money::ledger::DebtTotals;
 use crate::notifications::dispatcher::{STORED_SERVER, serves};
+
+/// Refuses to add a destination that would get every partner's orders by omission. An event keeps those that it has.
+fn check_scopes(configured: &[DestinationConfig], before: &[String], after: &[String]) -> Result<(), Problem> {
+    let is_added = |name: &String| after.contains(name) && !before.contains(name);
+    match configured.iter().find(|it| it.lacks_scope() && is_added(&it.name)) {
+        Some(DestinationConfig { name, .. }) => Err(Problem::bad_request(format!(
+            "notifications: the destination {name:?} would receive the orders of all partners. Ask an operator to set \
+             its partner, organiser or all_partners"
+        ))),
+        None => Ok(()),
+    }
+}
 
 impl Admin {
     /// Returns the policy's file, without its referral codes unless the caller may read them.
@@ -96,6 +109,7 @@ impl Admin {
         let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed.map_err(|errors| Problem::bad_request(errors.join("; ")))?;
+        check_scopes(&self.parts.settings.destinations, &before.destinations, &policy.destinations)?;
         // A policy that already has such an account can still be edited.
         let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);
         if let Some(problem) = &qr_iban
@@ -198,5 +212,28 @@ impl Admin {
             }
         });
         report.await
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn event_gets_no_new_webhook_for_all_partners_by_omission() {
+        let hook = DestinationConfig { name: "shop".into(), to: "https://shop.example".into(), ..Default::default() };
+        let named = ["shop".to_owned()];
+        let is_accepted = |hook: DestinationConfig, before: &[String]| check_scopes(&[hook], before, &named).is_ok();
+        assert!(!is_accepted(hook.clone(), &[]));
+        assert!(is_accepted(hook.clone(), &named));
+        for scoped in [
+            DestinationConfig { partner: "1".into(), ..hook.clone() },
+            DestinationConfig { organiser: "Opera".into(), ..hook.clone() },
+            DestinationConfig { all_partners: true, ..hook.clone() },
+            DestinationConfig { to: "http://127.0.0.1:8080".into(), ..hook.clone() },
+            DestinationConfig { to: "file:orders".into(), ..hook },
+        ] {
+            assert!(is_accepted(scoped, &[]));
+        }
     }
 }
