@@ -19,7 +19,7 @@ use crate::{Adapter, text};
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(default, deny_unknown_fields)]
 pub struct Config {
-    /// Private hosts, addresses or CIDR ranges that may be called.
+    /// Private hosts, addresses or CIDR ranges that anybody may have the node call, including partners and organisers.
     pub allow_private: Vec<String>,
     /// A directory of language files, such as `it.ftl`, for the shop, messages and the console.
     #[serde(skip_serializing_if = "String::is_empty")]
@@ -87,6 +87,9 @@ pub struct DestinationConfig {
     pub carries: PayloadKind,
     /// The URL: `https://`, `http://`, `smtps://`, `smtp://` or `file:DIRECTORY`.
     pub to: String,
+    /// Lets this destination, and nothing else, reach its host at a private address or without TLS.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub allow_private: bool,
     /// The SMS service whose API is at `to`. Without one, an HTTP URL receives webhooks.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub service: Option<SmsService>,
@@ -158,7 +161,12 @@ impl DestinationConfig {
         if !(1..=600_000).contains(&self.timeout_ms) {
             return Err("timeout_ms: must be 1 to 600000".into());
         }
-        Route::parse(self, allowlist)
+        let mut allowlist = allowlist.for_destination();
+        if self.allow_private {
+            let urls = [&self.to].into_iter().chain(self.oauth.as_ref().map(|it| &it.token_url));
+            allowlist = urls.filter_map(|url| route::host_of(url)).fold(allowlist, |list, host| list.with_host(&host));
+        }
+        Route::parse(self, &allowlist)
     }
 
     fn open(&self, route: Route) -> Result<Arc<dyn Adapter>, String> {
@@ -182,6 +190,7 @@ impl Default for DestinationConfig {
             name: String::new(),
             carries: PayloadKind::default(),
             to: String::new(),
+            allow_private: false,
             service: None,
             secret: String::new(),
             user: String::new(),

@@ -21,6 +21,8 @@ const DNS_TTL: Duration = Duration::from_secs(10);
 pub struct Allowlist {
     hosts: Vec<String>,
     ranges: Vec<Range>,
+    /// Whether it guards a destination of the configuration file, which has a setting of its own.
+    is_for_destination: bool,
 }
 
 impl Allowlist {
@@ -36,6 +38,28 @@ impl Allowlist {
             }
         }
         Ok(allowlist)
+    }
+
+    /// Adds one host, for a single receiver that the operator has chosen.
+    pub(crate) fn with_host(mut self, host: &str) -> Self {
+        match Range::parse(host) {
+            Some(range) => self.ranges.push(range),
+            None => self.hosts.push(host.into()),
+        }
+        self
+    }
+
+    pub(crate) fn for_destination(&self) -> Self {
+        Self { is_for_destination: true, ..self.clone() }
+    }
+
+    /// Says how to allow a host. It names the narrowest setting that applies.
+    pub(crate) fn remedy(&self) -> &'static str {
+        if self.is_for_destination {
+            "An operator can set allow_private = true in the destination"
+        } else {
+            "An operator can add it to notifications.allow_private"
+        }
     }
 
     fn covers(&self, address: IpAddr) -> bool {
@@ -104,6 +128,6 @@ impl Guard {
     }
 
     fn refusal(&self) -> String {
-        format!("{} is not a public address. An operator can add it to notifications.allow_private", self.host.to_str())
+        format!("{} is not a public address. {}", self.host.to_str(), self.allowlist.remedy())
     }
 }

@@ -18,6 +18,8 @@ pub struct MailServer<'a> {
     pub username: &'a str,
     pub password: &'a str,
     pub sender: &'a str,
+    /// Whether an operator has set it up, so that its host may be private.
+    pub is_trusted: bool,
 }
 
 impl MailServer<'_> {
@@ -29,7 +31,10 @@ impl MailServer<'_> {
         allow_private: &[String],
         oauth: Option<OAuthConfig>,
     ) -> Result<Destination, Message> {
-        let allowlist = Allowlist::parse(allow_private)?;
+        let mut allowlist = Allowlist::parse(allow_private)?;
+        if self.is_trusted {
+            allowlist = allowlist.with_host(self.host);
+        }
         let token_guard = oauth.as_ref().map(|it| route::token_endpoint(&it.token_url, &allowlist)).transpose()?;
         let guard = Guard::new(self.host, self.port, &allowlist).map_err(|reason| reason.prefixed("host"))?;
         if self.security == Security::Plain && !guard.is_allowlisted() {

@@ -37,8 +37,8 @@ impl Route {
         let uri: Uri = config.to.parse().map_err(|_| INVALID_URL)?;
         let guard = |port| guard(&uri, port, allowlist).map_err(Message::into_text);
         match uri.scheme_str() {
-            Some("https") => webhook(config, guard(443)?, uri),
-            Some("http") => webhook(config, guard(80)?, uri),
+            Some("https") => webhook(config, guard(443)?, uri, allowlist),
+            Some("http") => webhook(config, guard(80)?, uri, allowlist),
             Some("smtps") => smtp(config, guard(465)?, &uri, allowlist),
             Some("smtp") => smtp(config, guard(587)?, &uri, allowlist),
             _ => Err(INVALID_URL.into()),
@@ -46,11 +46,15 @@ impl Route {
     }
 }
 
+/// Returns a URL's host, without the brackets of an IPv6 address.
+pub fn host_of(url: &str) -> Option<String> {
+    Some(url.parse::<Uri>().ok()?.host()?.trim_matches(['[', ']']).into())
+}
+
 /// Returns whether a destination's `to` is a directory or a loopback address.
 pub fn is_on_this_machine(to: &str) -> bool {
-    let uri = to.parse::<Uri>().ok();
-    let host = uri.as_ref().and_then(Uri::host).unwrap_or_default().trim_matches(['[', ']']);
-    to.starts_with("file:") || host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback())
+    let is_loopback = |host: String| host == "localhost" || host.parse::<IpAddr>().is_ok_and(|it| it.is_loopback());
+    to.starts_with("file:") || host_of(to).is_some_and(is_loopback)
 }
 
 fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, Message> {
@@ -67,12 +71,11 @@ fn guard(uri: &Uri, default_port: u16, allowlist: &Allowlist) -> Result<Guard, M
     Guard::new(host, port, allowlist).map_err(|cause| cause.prefixed("to"))
 }
 
-fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri) -> Result<Route, String> {
+fn webhook(config: &DestinationConfig, guard: Guard, uri: Uri, allowlist: &Allowlist) -> Result<Route, String> {
     if uri.scheme_str() == Some("http") {
         if !guard.is_allowlisted() {
-            return Err("to: http:// requires a host listed in notifications.allow_private. Ask an \
-                 operator to list it, or use https://"
-                .into());
+            let remedy = allowlist.remedy();
+            return Err(format!("to: http:// requires an allowed private host, so use https://. {remedy}"));
         }
         require_unset("http://", &[("ca_cert", &config.ca_cert)])?;
     }
@@ -126,8 +129,7 @@ fn smtp(config: &DestinationConfig, guard: Guard, uri: &Uri, allowlist: &Allowli
 }
 
 pub fn token_endpoint(url: &str, allowlist: &Allowlist) -> Result<Guard, Message> {
-    const INVALID: &str = "oauth.token_url: must begin with https://, or with http:// for a host listed in \
-         notifications.allow_private";
+    const INVALID: &str = "oauth.token_url: must begin with https://, or with http:// for an allowed private host";
     let uri: Uri = url.parse().map_err(|_| INVALID)?;
     let (default_port, is_encrypted) = match uri.scheme_str() {
         Some("https") => (443, true),

@@ -69,6 +69,7 @@ impl Source {
     fn open_stored(&self, config: &Config) -> anyhow::Result<Backup> {
         let (data_dir, from) = (&config.node.data_dir, self.from.as_deref());
         let master = MasterKeyFile::new(&config.privacy, data_dir, false)?;
-        Backup::of(onsale_admin::open_stored_backup(data_dir, &master, &config.notifications.allow_private, from)?)
+        let private_hosts = config.backup.private_hosts(&config.notifications.allow_private);
+        Backup::of(onsale_admin::open_stored_backup(data_dir, &master, &private_hosts, from)?)
     }
 }

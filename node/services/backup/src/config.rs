@@ -26,6 +26,9 @@ pub struct BackupConfig {
     pub virtual_hosted: bool,
     /// A file with the backup's encryption key as 64 hexadecimal digits. An empty value disables encryption.
     pub key_file: PathBuf,
+    /// Private hosts, addresses or CIDR ranges that only an endpoint from the console may use.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub allow_private: Vec<String>,
 }
 
 impl Default for BackupConfig {
@@ -42,6 +45,7 @@ impl Default for BackupConfig {
             use_role: false,
             virtual_hosted: false,
             key_file: PathBuf::new(),
+            allow_private: Vec::new(),
         }
     }
 }
@@ -49,6 +53,11 @@ impl Default for BackupConfig {
 impl BackupConfig {
     pub fn is_on(&self) -> bool {
         !self.to.is_empty()
+    }
+
+    /// Returns the private hosts that an endpoint from the console may use. `shared` are those that anybody may use.
+    pub fn private_hosts(&self, shared: &[String]) -> Vec<String> {
+        [shared, self.allow_private.as_slice()].concat()
     }
 
     /// Returns the time for which purges of the log wait.

@@ -49,7 +49,7 @@ fn cluster_is_restored_from_a_bucket() {
 
     let mut spare = SpareNode::replacing(&old);
     spare.config.backup.to.clear();
-    spare.config.notifications.allow_private = vec!["127.0.0.1".into()];
+    spare.config.backup.allow_private = vec!["127.0.0.1".into()];
     std::fs::write(&spare.file, toml::to_string(&spare.config).unwrap()).unwrap();
     spare.restore(from, None).unwrap();
     let new = spare.start();

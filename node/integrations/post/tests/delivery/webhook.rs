@@ -106,9 +106,19 @@ fn host_with_private_address_is_not_called() {
     for (scheme, mut config) in [("https", hook(port)), ("smtp", crate::smtp::relay(port))] {
         config.to = format!("{scheme}://localhost:{port}");
         let outcome = open_with(&[], config).deliver(&message());
-        assert_fails(outcome, "postponed", "notifications.allow_private");
+        assert_fails(outcome, "postponed", "allow_private = true");
     }
     assert!(listener.accept().is_err());
+}
+
+#[test]
+fn private_host_is_allowed_only_for_its_destination() {
+    let own = DestinationConfig { allow_private: true, ..hook(serve(|stream| receive(stream, "200 OK"))) };
+    open_with(&[], own.clone()).deliver(&message()).unwrap();
+    let other = DestinationConfig { name: "other".into(), allow_private: false, ..own.clone() };
+    let destinations = vec![DestinationConfig { name: "own".into(), ..own }, other];
+    let error = onsale_post::Config { destinations, ..Default::default() }.check().unwrap_err();
+    assert!(error.contains(r#"["other"].to: 127.0.0.1 is not a public address"#), "{error}");
 }
 
 #[test]

@@ -218,7 +218,7 @@ impl Admin {
         service: Arc<BackupService>,
         destination: &Destination,
     ) -> Result<(), ProbeFailure> {
-        let store = stored::open(destination, &self.parts.settings.allow_private)?;
+        let store = stored::open(destination, &service.config.private_hosts(&self.parts.settings.allow_private))?;
         let (probe, settings) = (service.probe(store, false).await, destination.settings.clone());
         run_probe(move || {
             if !settings.is_bucket() && service.is_in_data_dir(&settings.location) {

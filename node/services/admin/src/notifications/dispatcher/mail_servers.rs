@@ -145,11 +145,6 @@ impl Dispatcher {
             MailSecurity::Tls => Security::Tls,
             MailSecurity::Plain => Security::Plain,
         };
-        let mut allow_private = self.allow_private.clone();
-        // An operator who sets up a server without TLS means a relay in the node's own network, so allow its address.
-        if server.is_trusted && security == Security::Plain {
-            allow_private.push(server.host.clone());
-        }
         let settings = MailServer {
             host: &server.host,
             port: server.port as u16,
@@ -157,6 +152,7 @@ impl Dispatcher {
             username: &server.username,
             password: &password,
             sender: &server.sender,
+            is_trusted: server.is_trusted,
         };
         let (client_secret, refresh_token) = password.split_once('\n').unwrap_or((&password, ""));
         let oauth = server.oauth.clone().map(|it| OAuthConfig {
@@ -167,7 +163,7 @@ impl Dispatcher {
             refresh_token: refresh_token.into(),
             token_file: String::new(),
         });
-        settings.open(STORED_SERVER, &allow_private, oauth)
+        settings.open(STORED_SERVER, &self.allow_private, oauth)
     }
 
     fn password(&self, server: &PutMailServer) -> Option<String> {

@@ -75,7 +75,7 @@ impl Admin {
         }
         if running.is_none() {
             let wanted = wanted?;
-            let store = stored::open(&wanted, &self.parts.settings.allow_private)?;
+            let store = stored::open(&wanted, &service.config.private_hosts(&self.parts.settings.allow_private))?;
             service.ship_to(store, wanted.settings.keep_days)?;
             *running = Some(wanted);
         }
