@@ -6,6 +6,7 @@ import { generateKeyPairSync } from "node:crypto";
 import { rmSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { googleWallet } from "../support/google-wallet.mjs";
 import { temporaryDirectory } from "../support/node.mjs";
 import { check, checkOut, Cluster, hold, inspect, pay, soon, until } from "./harness.mjs";
 
@@ -45,13 +46,13 @@ function local(time) {
   return `\\b${part({ day: "numeric" })} \\w+ \\d{4}(,| at) ${part({ timeStyle: "short" })}`;
 }
 
-/** Starts a node that signs Google Wallet links itself, and never calls Google. */
-async function startWithWallet(t) {
+/** Starts a node that stores its Google Wallet passes at a mock. */
+async function startWithWallet(t, url) {
   const directory = temporaryDirectory();
   const file = join(directory, "account.json");
   const key = generateKeyPairSync("rsa", { modulusLength: 2048 }).privateKey.export({ type: "pkcs8", format: "pem" });
-  writeFileSync(file, JSON.stringify({ client_email: "passes@shop.example", private_key: key }));
-  const config = `[wallet]\ngoogle_issuer_id = "33"\ngoogle_api_url = ""\ngoogle_key_file = "${file}"`;
+  writeFileSync(file, JSON.stringify({ client_email: "passes@shop.example", private_key: key, token_uri: url }));
+  const config = `[wallet]\ngoogle_issuer_id = "33"\ngoogle_api_url = "${url}"\ngoogle_key_file = "${file}"`;
   const cluster = await Cluster.start({ config });
   t.after(() => cluster.stop().then(() => rmSync(directory, { recursive: true })));
   return cluster;
@@ -67,7 +68,7 @@ async function newestEmail(cluster, id, count) {
   };
 }
 
-async function compare(cluster, page, name, { event, field, seat, times }) {
+async function compare(cluster, google, page, name, { event, field, seat, times }) {
   const id = await cluster.event({ ...event, name, starts: `${day(20)}T18:30:00Z` });
   const get = (path) => page.request.get(new URL(path, cluster.shop).href, { maxRedirects: 0 });
   const savedEarly = entry(await (await get(`/en/e/${id}/event.ics`)).text());
@@ -94,7 +95,8 @@ async function compare(cluster, page, name, { event, field, seat, times }) {
 
   const link = (await get(await page.getAttribute("a[href$='/google']", "href"))).headers().location;
   const { payload } = JSON.parse(Buffer.from(link.split(".").at(-2), "base64url"));
-  const [[face], [pass]] = [payload.eventTicketClasses, payload.eventTicketObjects];
+  const [saves] = payload.eventTicketObjects;
+  const [face, pass] = [google.stored.get(saves.classId), google.stored.get(saves.id)];
   const labels = ["section", "row", "seat"].flatMap((part) => pass.seatInfo[part]?.defaultValue.value ?? []);
   assert.deepEqual(labels, place.split(/, \w+ /));
   assert.equal(pass.ticketType.defaultValue.value, "Adult");
@@ -127,9 +129,10 @@ check(
   18,
   "every page and document states the same facts",
   async ({ t, tab }) => {
-    const cluster = await startWithWallet(t);
+    const google = await googleWallet(t);
+    const cluster = await startWithWallet(t, google.url);
     await cluster.call("PUT", "/v1/profile", { name: "Playhouse", color: "#cc0033" });
-    for (const [name, kind] of Object.entries(KINDS)) await compare(cluster, await tab(), name, kind);
+    for (const [name, kind] of Object.entries(KINDS)) await compare(cluster, google, await tab(), name, kind);
   },
   { cluster: null, languages: ["en"] },
 );

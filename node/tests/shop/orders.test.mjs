@@ -6,6 +6,7 @@ import { createHash, createHmac } from "node:crypto";
 import { readFileSync } from "node:fs";
 import { join } from "node:path";
 
+import { googleWallet } from "../support/google-wallet.mjs";
 import { buy, check, checkOut, Cluster, each, inspect, pay, press, scan, soon, source, until } from "./harness.mjs";
 
 const POLICY = "config/policies/theatre.toml";
@@ -353,13 +354,15 @@ check(
       ["req", "-x509", "-newkey", "rsa:2048", "-nodes", "-subj", "/CN=Pass", "-keyout", key, "-out", certificate],
       { stdio: "ignore" },
     );
+    const google = await googleWallet(t);
     const account = {
-      type: "service_account",
+      token_uri: google.url,
       client_email: "passes@shop.example",
       private_key: readFileSync(key, "utf8"),
     };
     const wallet = {
       google_issuer_id: "3388",
+      google_api_url: google.url,
       google_key_file: shared.write(JSON.stringify(account), "json"),
       apple_pass_type_id: "pass.example.shop",
       apple_team_id: "EXAMPLE123",

@@ -247,7 +247,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     crate::season::events::add_to(offer, event.event_id, partners);
     offer.basket_events_max = onsale_domain::basket::EVENTS_MAX as u32;
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
-    offer.google_wallet = wallets.account.is_some();
+    offer.google_wallet = wallets.google_api.is_some();
 }
 
 /// Lists the event's providers ahead of bank transfer, except those that are disabled or lack the currency.

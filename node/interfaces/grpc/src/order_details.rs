@@ -80,7 +80,7 @@ pub(crate) async fn get(
         let tracking_number = shipments.min().map(|(_, number)| number.clone());
         details.tracking_number = tracking_number.unwrap_or_default();
         details.has_apple_wallet = config.wallets.signer.is_some() && !details.is_rotating_only;
-        details.has_google_wallet = config.wallets.account.is_some();
+        details.has_google_wallet = config.wallets.google_api.is_some();
     }
     Ok(details)
 }

@@ -220,7 +220,7 @@ pub(crate) fn too_many_emails(limit: OverLimit) -> Status {
     status(Code::ResourceExhausted, "TOO_MANY_EMAILS", message, Some(limit.retry_after))
 }
 
-/// Reports that the operator's signing program did not sign a wallet pass.
+/// Reports that the operator's signing program did not sign a wallet pass, or that Google did not store one.
 pub(crate) fn signer_failed() -> Status {
     let message = "cannot sign the wallet pass. See the node's log for the cause";
     status(Code::Unavailable, "SIGNER_FAILED", message, Some(DELAY))

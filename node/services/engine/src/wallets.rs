@@ -30,7 +30,7 @@ pub struct WalletConfig {
     pub google_key_file: PathBuf,
     /// The sites that may show Google's save button.
     pub google_origins: Vec<String>,
-    /// The Wallet API, where passes are stored to keep their save links short.
+    /// The Wallet API, where passes are stored. Empty means Google's own.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub google_api_url: String,
     pub apple_pass_type_id: String,
@@ -122,7 +122,6 @@ impl fmt::Debug for WalletConfig {
 #[derive(Default)]
 pub struct Wallets {
     pub config: WalletConfig,
-    pub account: Option<Account>,
     pub google_api: Option<GoogleApi>,
     pub images: Images,
     pub signer: Option<Signer>,
@@ -134,7 +133,8 @@ impl Wallets {
         let account = is_set(key_file).then(|| Account::read(&read(key_file)?).map_err(|error| anyhow!(error)));
         let images = is_set(dir).then(|| images(dir));
         let timeout = Duration::from_millis(config.apple_signer_timeout_ms);
-        let google_api = (!config.google_api_url.is_empty()).then(|| GoogleApi::new(&config.google_api_url));
+        let account = account.transpose().with_context(|| format!("wallet.google_key_file {}", key_file.display()))?;
+        let google_api = account.map(|account| GoogleApi::new(&config.google_api_url, account));
         let signer = if is_set(&config.apple_certificate) {
             Some(Signer::in_process(certificate::open(config)?))
         } else {
@@ -142,7 +142,6 @@ impl Wallets {
         };
         Ok(Wallets {
             google_api: google_api.transpose().context("wallet.google_api_url")?,
-            account: account.transpose().with_context(|| format!("wallet.google_key_file {}", key_file.display()))?,
             images: images
                 .transpose()
                 .with_context(|| format!("wallet.apple_images {}", dir.display()))?

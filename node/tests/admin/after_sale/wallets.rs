@@ -7,6 +7,7 @@ use std::time::UNIX_EPOCH;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use onsale_engine::wallets::{SignError, WalletConfig, Wallets};
+use onsale_mocks::http;
 use onsale_tickets::rotating;
 use serde_json::json;
 use tonic_types::StatusExt as _;
@@ -30,7 +31,9 @@ fn wallet_config(dir: &Path) -> WalletConfig {
         openssl req -new -key pass.key -subj /CN=Pass | openssl x509 -req -CA wwdr.pem -CAkey wwdr.key -set_serial 2 -out pass.pem";
     shell(dir, script).unwrap();
     let key = std::fs::read_to_string(dir.join("pass.key")).unwrap();
-    let account = json!({ "type": "service_account", "client_email": "passes@shop.example", "private_key": key });
+    let google = http::serve(|_, stream| http::respond(stream, 200, r#"{"access_token": "granted"}"#));
+    let url = format!("http://{google}");
+    let account = json!({ "client_email": "passes@shop.example", "private_key": key, "token_uri": url });
     std::fs::write(dir.join("account.json"), account.to_string()).unwrap();
     let signer = "openssl cms -sign -binary -outform DER -signer pass.pem -inkey pass.key -certfile wwdr.pem";
     let absolute = |word: &str| {
@@ -39,6 +42,7 @@ fn wallet_config(dir: &Path) -> WalletConfig {
     WalletConfig {
         google_issuer_id: "3388".into(),
         google_key_file: dir.join("account.json"),
+        google_api_url: url,
         google_origins: vec!["https://shop.example".into()],
         apple_pass_type_id: "pass.example.shop".into(),
         apple_team_id: "EXAMPLE123".into(),
@@ -100,7 +104,7 @@ fn google_pass_has_a_rotating_code(sale: &TestSale, dir: &Path, request: &pb::Ge
     assert!(claims["iat"].take().is_u64());
     let expected = json!({
         "iss": "passes@shop.example", "aud": "google", "typ": "savetowallet", "iat": null, "origins": ["https://shop.example"],
-        "payload": { "eventTicketClasses": [class], "eventTicketObjects": [object] },
+        "payload": { "eventTicketObjects": [{ "id": object["id"], "classId": class["id"] }] },
     });
     assert_eq!(claims, expected);
 

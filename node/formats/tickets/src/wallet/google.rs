@@ -1,5 +1,5 @@
 //! A ticket for Google Wallet: an `EventTicketClass`, an `EventTicketObject` with the rotating code,
-//! and the signed token that saves both.
+//! and the signed token that saves the object.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::{STANDARD, URL_SAFE_NO_PAD};
@@ -125,16 +125,19 @@ impl Account {
         })
     }
 
-    /// Returns the JSON web token that saves the pass. `origins` may show Google's button for it.
+    /// Returns the JSON web token that saves a pass which Google already has. `origins` may show Google's button for it.
+    ///
+    /// It names the pass by its ID, because anybody who sees the link can read the token, and the pass has a key.
     pub fn sign(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
-        let payload = json!({ "eventTicketClasses": [pass.class], "eventTicketObjects": [pass.object] });
-        self.save_token(&payload, origins, now_s)
-    }
-
-    /// Returns the much shorter token for a pass that Google already has.
-    pub fn sign_stored(&self, pass: &Pass, origins: &[String], now_s: u64) -> Result<String, &'static str> {
         let object = json!({ "id": pass.object["id"], "classId": pass.class["id"] });
-        self.save_token(&json!({ "eventTicketObjects": [object] }), origins, now_s)
+        self.token(&json!({
+            "iss": self.email,
+            "aud": "google",
+            "typ": "savetowallet",
+            "iat": now_s,
+            "origins": origins,
+            "payload": { "eventTicketObjects": [object] },
+        }))
     }
 
     /// Returns the key file's token endpoint, or an empty text.
@@ -150,17 +153,6 @@ impl Account {
             "scope": "https://www.googleapis.com/auth/wallet_object.issuer",
             "iat": now_s,
             "exp": now_s + 3600,
-        }))
-    }
-
-    fn save_token(&self, payload: &Value, origins: &[String], now_s: u64) -> Result<String, &'static str> {
-        self.token(&json!({
-            "iss": self.email,
-            "aud": "google",
-            "typ": "savetowallet",
-            "iat": now_s,
-            "origins": origins,
-            "payload": payload,
         }))
     }
 

@@ -46,15 +46,13 @@ impl Tickets {
         // Only a pass under the operator's own issuer ID can be signed here.
         let (is_operator, now_s) = (issuer_id == operator_id, partners.clock.now_ms() / 1000);
         run_blocking(move || {
-            let account = wallets.account.as_ref().filter(|_| is_operator);
-            // If Google does not respond, the other half of the time is left to sign a link that embeds the whole pass.
-            let limit = (deadline - tokio::time::Instant::now()) / 2;
-            let origins = &wallets.config.google_origins;
-            let signed = account.map(|account| match &wallets.google_api {
-                Some(api) if api.store(account, &pass, now_s, limit) => account.sign_stored(&pass, origins, now_s),
-                _ => account.sign(&pass, origins, now_s),
-            });
-            let jwt = signed.transpose().map_err(status::internal)?;
+            let jwt = match wallets.google_api.as_ref().filter(|_| is_operator) {
+                None => None,
+                Some(api) if api.store(&pass, now_s, deadline - tokio::time::Instant::now()) => {
+                    Some(api.account.sign(&pass, &wallets.config.google_origins, now_s).map_err(status::internal)?)
+                }
+                Some(_) => return Err(status::signer_failed()),
+            };
             Ok(GetGooglePassResponse {
                 class_json: pass.class.to_string(),
                 object_json: pass.object.to_string(),

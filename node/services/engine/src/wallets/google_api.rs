@@ -11,12 +11,14 @@ use tokio::sync::Semaphore;
 use ureq::typestate::WithBody;
 use ureq::{Agent, RequestBuilder};
 
+const DEFAULT_URL: &str = "https://walletobjects.googleapis.com";
 const CALLS_MAX: usize = 16;
 /// Google's access tokens last an hour.
 const TOKEN_USE_S: u64 = 1800;
 const CONFLICT: u16 = 409;
 
 pub struct GoogleApi {
+    pub account: Account,
     url: String,
     agent: Agent,
     calls: Semaphore,
@@ -25,9 +27,11 @@ pub struct GoogleApi {
 }
 
 impl GoogleApi {
-    pub(super) fn new(url: &str) -> anyhow::Result<GoogleApi> {
+    pub(super) fn new(url: &str, account: Account) -> anyhow::Result<GoogleApi> {
+        let url = if url.is_empty() { DEFAULT_URL } else { url };
         let options = onsale_outbound::Options { tls: Some(Trust::default().config()?), ..Default::default() };
         Ok(GoogleApi {
+            account,
             url: format!("{}/walletobjects/v1", url.trim_end_matches('/')),
             agent: onsale_outbound::agent(onsale_outbound::Destination::GoogleWallet, options),
             calls: Semaphore::new(CALLS_MAX),
@@ -36,20 +40,17 @@ impl GoogleApi {
     }
 
     /// Blocks for at most `limit`, and returns whether Google has the pass. The cause of a failure is logged.
-    pub fn store(&self, account: &Account, pass: &Pass, now_s: u64, limit: Duration) -> bool {
-        let stored = self.try_store(account, pass, now_s, Instant::now() + limit);
+    pub fn store(&self, pass: &Pass, now_s: u64, limit: Duration) -> bool {
+        let stored = self.try_store(pass, now_s, Instant::now() + limit);
         if let Err(error) = &stored {
-            tracing::warn!(
-                why = format!("{error:#}"),
-                "cannot store a pass at wallet.google_api_url, so its save link contains the whole pass"
-            );
+            tracing::warn!(why = format!("{error:#}"), "cannot store a pass at Google Wallet");
         }
         stored.is_ok()
     }
 
-    fn try_store(&self, account: &Account, pass: &Pass, now_s: u64, deadline: Instant) -> anyhow::Result<()> {
+    fn try_store(&self, pass: &Pass, now_s: u64, deadline: Instant) -> anyhow::Result<()> {
         let _call = self.calls.try_acquire().ok().context("too many calls are in progress")?;
-        let bearer = format!("Bearer {}", self.token(account, now_s, deadline)?);
+        let bearer = format!("Bearer {}", self.token(now_s, deadline)?);
         let send = |request: RequestBuilder<WithBody>, resource: &Value| -> anyhow::Result<u16> {
             let mut response =
                 with_deadline(deadline, request)?.header("authorization", &bearer).send_json(resource)?;
@@ -69,14 +70,14 @@ impl GoogleApi {
         Ok(())
     }
 
-    fn token(&self, account: &Account, now_s: u64, deadline: Instant) -> anyhow::Result<String> {
+    fn token(&self, now_s: u64, deadline: Instant) -> anyhow::Result<String> {
         let cached = || self.token.lock().unwrap_or_else(PoisonError::into_inner);
         let (token, until_s) = cached().clone();
         if now_s < until_s {
             return Ok(token);
         }
-        let assertion = account.assertion(now_s).map_err(|error| anyhow!(error))?;
-        let mut response = with_deadline(deadline, self.agent.post(account.token_url()))?.send_form([
+        let assertion = self.account.assertion(now_s).map_err(|error| anyhow!(error))?;
+        let mut response = with_deadline(deadline, self.agent.post(self.account.token_url()))?.send_form([
             ("grant_type", "urn:ietf:params:oauth:grant-type:jwt-bearer"),
             ("assertion", assertion.as_str()),
         ])?;

@@ -1,13 +1,16 @@
 //! Signing without other programs: Apple's certificates, and short save links against a mock of Google's API.
 
 use std::net::TcpListener;
+use std::sync::atomic::{AtomicU16, Ordering};
 use std::time::Duration;
 
-use onsale_mocks::http::{Request, respond};
+use onsale_mocks::http::{Request, respond, serve};
 use onsale_tickets::wallet::{PassContent, apple, google};
 
 use super::*;
+use crate::admin::matrix::fixture::{OPERA, TestNode, best_hold};
 use crate::providers::keys::{CA, MERCHANT, PROVIDER};
+use crate::support::partner::error_reason;
 
 #[tokio::test]
 async fn certificate_signs_only_with_its_key_and_issuer_until_it_expires() {
@@ -57,20 +60,46 @@ fn stored_google_pass_has_a_short_link() {
     std::fs::write(&file, account.to_string()).unwrap();
     let config = WalletConfig { google_key_file: file.path().into(), google_api_url: url, ..WalletConfig::default() };
     let wallets = Wallets::open(&config).unwrap();
-    let (api, account) = (wallets.google_api.unwrap(), wallets.account.unwrap());
+    let api = wallets.google_api.unwrap();
     let content = PassContent { event: "Aida ".repeat(200), rotating_pattern: "1-2".into(), ..PassContent::default() };
     let pass = google::Pass::new(&content, &Default::default(), "33");
-    let stored = [0, 1, 2].map(|now_s| api.store(&account, &pass, now_s, Duration::from_secs(60)));
+    let stored = [0, 1, 2].map(|now_s| api.store(&pass, now_s, Duration::from_secs(60)));
     assert_eq!(stored, [true, true, false]);
     let requests = mock.join().unwrap();
     let assertion = requests[0].split_once("assertion=").unwrap().1;
-    assert_eq!(assertion, account.assertion(0).unwrap());
+    assert_eq!(assertion, api.account.assertion(0).unwrap());
     assert!(requests[1].starts_with("POST /walletobjects/v1/eventTicketClass "));
     assert!(requests[1].contains("Aida"));
     assert!(requests[5].starts_with("PUT /walletobjects/v1/eventTicketObject/33.0-1-2 "));
     let mut api_calls = requests[1..].iter();
     assert!(api_calls.all(|request| request.contains("Bearer granted")));
-    assert!(google::save_url(&account.sign_stored(&pass, &[], 0).unwrap()).len() < 1800);
+    assert!(google::save_url(&api.account.sign(&pass, &[], 0).unwrap()).len() < 1800);
+}
+
+#[test]
+fn google_link_never_contains_the_key() {
+    static STATUS: AtomicU16 = AtomicU16::new(503);
+    let node = TestNode::start_with(|config| {
+        let google =
+            serve(|_, stream| respond(stream, STATUS.load(Ordering::SeqCst), r#"{"access_token": "granted"}"#));
+        let url = format!("http://{google}");
+        let account =
+            json!({ "client_email": "a@shop.example", "private_key": MERCHANT.private_pem(), "token_uri": url });
+        let google_key_file = Path::new(env!("CARGO_TARGET_TMPDIR")).join("google-account.json");
+        std::fs::write(&google_key_file, account.to_string()).unwrap();
+        config.wallet =
+            WalletConfig { google_issuer_id: "33".into(), google_key_file, google_api_url: url, ..Default::default() };
+    });
+    let event_id = node.add_event(OPERA);
+    node.put_on_sale(event_id);
+    let order_id = node.order(best_hold(event_id, 1));
+    let request = pb::GetGooglePassRequest { event_id, order_id, place: 1, ..Default::default() };
+    let get = || node.shop_rpc::<pb::GetGooglePassResponse>("get_google_pass", request.clone());
+    assert_eq!(error_reason(get()), "SIGNER_FAILED");
+    STATUS.store(200, Ordering::SeqCst);
+    let claims = URL_SAFE_NO_PAD.decode(get().unwrap().jwt.split('.').nth(1).unwrap()).unwrap();
+    let claims = String::from_utf8(claims).unwrap();
+    assert!(claims.contains("classId") && !claims.contains("rotatingBarcode"), "{claims}");
 }
 
 #[tokio::test]
