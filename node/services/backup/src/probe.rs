@@ -76,14 +76,15 @@ impl Probe {
     pub fn run(&self) -> Result<(), ProbeFailure> {
         let store = &self.store;
         let failure = |cause, detail| Err(ProbeFailure { cause, detail });
-        let dirs = store.dirs()?;
+        let is_occupied =
+            store.dirs()?.iter().any(|it| it != PROBES && it != "lost+found") || store.has_top_level_objects()?;
         if store.get(CLUSTER)?.is_some() {
             if !claim::is_own(store, &self.incarnations, self.takeover_term)? {
                 return failure("other_cluster", message!("backup.other"));
             }
         } else if self.is_in_use {
             return failure("emptied", message!("backup.emptied"));
-        } else if dirs.iter().any(|it| it != PROBES && it != "lost+found") {
+        } else if is_occupied {
             // Retention could delete other programs' files.
             return failure("invalid", message!("backup.occupied"));
         }

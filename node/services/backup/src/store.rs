@@ -39,6 +39,8 @@ trait Backend: Send + Sync {
     /// Lists the objects in a directory whose names sort after `after`. The names are relative to the directory.
     fn list(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>>;
     fn dirs(&self) -> anyhow::Result<Vec<String>>;
+    /// Returns whether any object is outside all directories.
+    fn has_top_level_objects(&self) -> anyhow::Result<bool>;
     /// Succeeds even if the object does not exist.
     fn delete(&self, name: &str) -> anyhow::Result<()>;
 }
@@ -151,6 +153,11 @@ impl Store {
 
     pub(crate) fn dirs(&self) -> anyhow::Result<Vec<String>> {
         let result = self.backend.dirs();
+        result.with_context(|| format!("cannot list {self}"))
+    }
+
+    pub(crate) fn has_top_level_objects(&self) -> anyhow::Result<bool> {
+        let result = self.backend.has_top_level_objects();
         result.with_context(|| format!("cannot list {self}"))
     }
 

@@ -256,6 +256,13 @@ impl Backend for Bucket {
         Ok(names.map(str::to_owned).collect())
     }
 
+    fn has_top_level_objects(&self) -> anyhow::Result<bool> {
+        let prefix = self.prefix.clone();
+        let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
+        // A provider's console shows an empty directory by creating an object with the directory's own name.
+        Ok(listing.objects.iter().any(|it| it.location != self.prefix))
+    }
+
     fn delete(&self, name: &str) -> anyhow::Result<()> {
         let path = self.path(name);
         self.run(TIMEOUT, |client| async move {

@@ -74,6 +74,10 @@ impl Backend for Directory {
         Ok(dirs.map(|(name, _)| name).collect())
     }
 
+    fn has_top_level_objects(&self) -> anyhow::Result<bool> {
+        Ok(items(&self.0, "")?.iter().any(|(name, metadata)| !metadata.is_dir() && !name.starts_with(DRAFT)))
+    }
+
     fn delete(&self, name: &str) -> anyhow::Result<()> {
         unless_missing(fs::remove_file(self.0.join(name)))?;
         Ok(())

@@ -48,6 +48,9 @@ fn directory_must_be_empty_or_hold_this_clusters_backup() {
     assert_eq!(cause(store("a", 2), 7, false), "wrong_key");
     assert_eq!(cause(store("", 1), 7, false), "invalid");
     assert_eq!(cause(store("a/cluster/b", 1), 7, false), "not_writable");
+    std::fs::create_dir(dir.path().join("letters")).unwrap();
+    std::fs::write(dir.path().join("letters/offer.txt"), "").unwrap();
+    assert_eq!(cause(store("letters", 1), 7, false), "invalid");
 }
 
 #[test]
