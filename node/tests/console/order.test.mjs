@@ -118,6 +118,18 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   assert.equal(await confirmations(manager, "Sent").count(), 2);
 });
 
+test("a clerk who corrects an address can move the buyer's other orders too", async (t) => {
+  const [id, contact] = [await rig.node.theatre("Fidelio"), { name: "Lea Nord", email: "lost@buyer.example" }];
+  const [order, other] = [await rig.node.sell(id, 1, contact), await rig.node.sell(id, 1, contact)];
+  const page = await openOrder(t, id, order);
+  await press(page, "Edit contact details");
+  await page.getByLabel("Move these orders to the new address too").check();
+  await fillIn(page, { email: "lea@buyer.example" }, "Save");
+  await page.getByText("lea@buyer.example").waitFor();
+  const { details } = await rig.node.call("GET", `/v1/events/${id}/orders/${other.order_id}/contact`);
+  assert.equal(details.email, "lea@buyer.example");
+});
+
 test("an erasure leads to the orders that have only the buyer's name, and erases them too", async (t) => {
   const [id, name] = [await rig.node.theatre("Otello"), "Yolanda Vexley"];
   const order = await rig.node.sell(id, 1, { name, email: "yolanda@buyer.example" });

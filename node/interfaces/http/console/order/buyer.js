@@ -6,7 +6,7 @@ import { callout, panel } from "../components.js";
 import { bar, check, field, h, input, link, mutedText, select } from "../dom.js";
 import { icon } from "../icons.js";
 import { languageName, languagesOf } from "../setup/languages.js";
-import { t } from "../text.js";
+import { nameWithDate, t } from "../text.js";
 import { privacyButtons } from "./privacy.js";
 
 /**
@@ -15,6 +15,27 @@ import { privacyButtons } from "./privacy.js";
  */
 const ignoreIfGone = (error) =>
   ["ORDER_CANCELLED", "UNKNOWN_ORDER", "UNKNOWN_EVENT"].includes(error.reason) ? null : Promise.reject(error);
+
+/**
+ * Returns the customer's other orders that have this address, as far as the clerk may see them.
+ * @param {Page} page
+ * @param {number} eventId
+ * @param {string} orderId
+ * @param {string | null | undefined} address
+ */
+async function otherOrders(page, eventId, orderId, address) {
+  if (!address || !page.may("personal:read") || !page.may("staff")) return [];
+  const { customers } = await get(withQuery("/v1/customers", { event: eventId, order_id: orderId }));
+  if (customers.length === 0) return [];
+  const { history } = await get(`/v1/customers/${customers[0].customer_id}`);
+  return history.filter(
+    (item) =>
+      ["order", "awaited_payment"].includes(item.kind) &&
+      item.order_id !== orderId &&
+      !item.is_disowned &&
+      item.address.toLowerCase() === address.toLowerCase(),
+  );
+}
 
 /**
  * @param {Page} page
@@ -30,6 +51,7 @@ export async function openContactDialog(page, eventId, orderId) {
     linkedEventIds.length === 1
       ? ((await get(contactPath(linkedEventIds[0])).catch(ignoreIfGone))?.season_event_ids ?? [])
       : linkedEventIds;
+  const remaining = await otherOrders(page, eventId, orderId, details.email);
   const { available } = await languagesOf();
   const languages = {
     [details.language ?? ""]: languageName(details.language ?? "", details.language ?? ""),
@@ -52,6 +74,18 @@ export async function openContactDialog(page, eventId, orderId) {
         details.email ? t("buyer.email.hint") : "",
       ),
       details.email && check(t("buyer.keep_codes"), "keep_codes", false),
+      // A mistyped address may be a stranger's, so its other orders move only on request.
+      remaining.length > 0 &&
+        callout(
+          "warn",
+          h("p", {}, t("buyer.others")),
+          h(
+            "ul",
+            {},
+            remaining.map((item) => h("li", {}, nameWithDate(item.event, item.starts_at))),
+          ),
+          check(t("buyer.others.move"), "move_others", false),
+        ),
       h(
         "div",
         { class: "pair" },
@@ -73,7 +107,21 @@ export async function openContactDialog(page, eventId, orderId) {
       is_sending ? mutedText(t("buyer.edit.hint")) : callout("warn", t("buyer.no_email")),
       seasonEventIds.length > 0 && mutedText(t("buyer.season")),
     ],
-    async ({ name, email, phone, language, postal_address, billing_address, vat_number, keep_codes }, key) => {
+    async (
+      { name, email, phone, language, postal_address, billing_address, vat_number, keep_codes, move_others },
+      key,
+    ) => {
+      const isMoved = email.trim().toLowerCase() !== details.email?.toLowerCase();
+      const moved = move_others && isMoved ? remaining : [];
+      for (const [index, { event_id, order_id }] of moved.entries()) {
+        // Two of the orders can be in one event, so each request gets its own key.
+        await send("PATCH", `/v1/events/${event_id}/orders/${order_id}/contact`, {
+          email,
+          keep_codes: Boolean(keep_codes),
+        })
+          .catch(ignoreIfGone)
+          .catch(index > 0 ? rethrowPartial : null);
+      }
       // The page's event is saved last, so after an interruption the page shows the old details and the clerk tries
       // again. Repeating a correction sends no message twice.
       const others = seasonEventIds.filter((id) => id !== eventId);
@@ -93,7 +141,9 @@ export async function openContactDialog(page, eventId, orderId) {
           },
           key,
         );
-        await (index < others.length ? saved.catch(ignoreIfGone) : saved).catch(index > 0 ? rethrowPartial : null);
+        await (index < others.length ? saved.catch(ignoreIfGone) : saved).catch(
+          index + moved.length > 0 ? rethrowPartial : null,
+        );
       }
       notify(t("saved"));
       page.reload();
