@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, OnceLock};
 
 use async_trait::async_trait;
 use bytes::Bytes;
@@ -27,6 +27,7 @@ use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
 use onsale_domain::rules::SaleRules;
 use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_engine::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
+use onsale_engine::privacy::{MasterKeyFile, PrivacyConfig};
 use onsale_engine::routing::{EventEntry, LeaderLocation, Router};
 use onsale_engine::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
 use onsale_engine::wait_times::WaitTimes;
@@ -127,6 +128,7 @@ struct FakeRouter {
     group: Arc<FakeGroup>,
     ready: AtomicBool,
     caught_up: AtomicBool,
+    master: OnceLock<Arc<MasterKeyFile>>,
 }
 
 impl Directory for FakeRouter {
@@ -186,6 +188,10 @@ impl Router for FakeRouter {
 
     fn log_level(&self) -> Level {
         level::HIGHEST
+    }
+
+    fn master_file(&self) -> Arc<MasterKeyFile> {
+        self.master.get().cloned().unwrap_or_default()
     }
 }
 
@@ -325,6 +331,7 @@ impl TestNode {
             group: group.clone(),
             ready: AtomicBool::new(false),
             caught_up: AtomicBool::new(true),
+            master: OnceLock::new(),
         });
         // Give each of the two partners an API key and its own channel.
         let keys = Arc::new(KeyTable::default());
@@ -387,6 +394,17 @@ impl TestNode {
         node.create(EVENT, rows, standing).await;
         node.apply(Command::OpenSale).await;
         node
+    }
+
+    /// Lets the node store personal data, with a master key in `directory`. Returns its router, for searches.
+    pub fn add_master_key(&self, directory: &std::path::Path) -> Arc<dyn Router> {
+        let (data_dir, master_key) = (directory.join("data"), directory.join("master.key"));
+        std::fs::create_dir(&data_dir).unwrap();
+        std::fs::write(&master_key, "ab".repeat(32)).unwrap();
+        let file = MasterKeyFile::new(&PrivacyConfig { master_key, ..Default::default() }, &data_dir, false);
+        self.router.master.get_or_init(|| Arc::new(file.unwrap()));
+        self.router.ready.store(true, Ordering::SeqCst);
+        self.router.clone()
     }
 
     /// Connects with a small stream window, so that unread responses soon back up on the node. The large connection

@@ -4,10 +4,12 @@
 //! payment is `Closing` while its outcome is unknown, and `Over` once it has ended without a valid order.
 
 use bytes::Bytes;
+use onsale_api::privacy::{Criterion, Field};
 use onsale_domain::command::{Command, PaymentReference};
 use onsale_domain::ids::OrderId;
 use onsale_domain::price::ShortString;
 use onsale_domain::{ChargeName, Money};
+use onsale_engine::privacy_search::Search;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
@@ -99,6 +101,31 @@ async fn hold_can_be_paid_by_bank_transfer_after_an_abandoned_payment() {
     assert_eq!(started.state(), PaymentState::Processing);
     assert_eq!(started.pay_until_ms, started.started_at_ms + 3_600_000);
     assert_eq!(started.transfer.unwrap().iban, "GB82WEST12345698765432");
+}
+
+#[tokio::test]
+async fn erasure_reaches_an_order_that_is_paid_after_its_search() {
+    let (node, directory) = (&start_node().await, tempfile::tempdir().unwrap());
+    let router = node.add_master_key(directory.path());
+    let contact = Contact { mail: "ada@example.org".into(), ..Default::default() };
+    let ada = Criterion::Text(Field::Mail, contact.mail.clone());
+    let request = StartPaymentRequest { contact: Some(contact.into()), ..start_request(node, &hold(node).await) };
+    let started = PaymentsServiceClient::new(node.channel.clone()).start_payment(node.auth(request)).await;
+    let order_id = started.unwrap().into_inner().payment.unwrap().order_id;
+    let deadline = tokio::time::Instant::now() + std::time::Duration::from_secs(60);
+    let search = Search::new(router.clone(), |_| true, None, deadline);
+    let findings = search.find(&ada).await.unwrap();
+    assert_eq!(findings.entries().len(), 1);
+
+    record_charge(node, &order_id, "ch_1", 14_600).await;
+    let erased = findings.erase(router, |commands| async move {
+        for (_, command) in commands {
+            node.apply(command.into()).await;
+        }
+        Ok::<_, ()>(Vec::new())
+    });
+    erased.await.unwrap();
+    assert_eq!(search.find(&ada).await.unwrap().entries().len(), 0);
 }
 
 #[tokio::test]

@@ -211,11 +211,8 @@ pub(crate) async fn erase(
     let kept_until = findings.keep_invoices(router).await.map_err(search_error)?;
     // Some events may already have erased their part, so every failure from here on is an unknown outcome.
     let consents = findings.erase_consents(router).await.map_err(|_| status::unknown_outcome())?;
-    let mut commits = Vec::new();
-    for round in findings.erasures(router) {
-        let result = call.send(round).await;
-        commits.extend(result.map_err(|_| status::unknown_outcome())?);
-    }
+    let erased = findings.erase(Arc::clone(&call.partners.router), |round| call.send(round));
+    let commits = erased.await.ok_or_else(status::unknown_outcome)?;
     // The receipt holds the erasure's log indexes, with which `GetErasure` checks its progress.
     let indexes = privacy_search::scrub_indexes(router, &findings, &commits);
     let mut indexes = indexes.map_err(|_| status::unknown_outcome())?;

@@ -4,6 +4,7 @@
 //! Each event is read at its leader. If one is unreadable the search fails, so a partial erasure never looks complete.
 
 mod consents;
+mod erasure;
 mod events;
 pub mod leader;
 mod owned;
@@ -457,32 +458,6 @@ impl Findings {
         }
         Ok(until)
     }
-
-    /// Returns the commands that erase the entries, in rounds. A round may be sent only when the one before is done.
-    ///
-    /// Every other Raft group with personal data gets an empty command, which makes it scrub its files too. They may
-    /// still contain data that an earlier attempt erased, or that came with a rejected call.
-    pub fn erasures(&self, router: &dyn Router) -> Vec<Vec<(u64, Service)>> {
-        let mut rounds = rounds(self.entries.keys(), &self.matched);
-        let group = |event_id: &u64| group_of(router, *event_id);
-        let erased = self.entries.keys().map(|(event_id, _)| group(event_id));
-        let mut covered: BTreeSet<_> = erased.collect();
-        let mut empty = Vec::new();
-        for (event_id, has_data) in &self.events {
-            if *has_data && covered.insert(group(event_id)) {
-                empty.push((*event_id, Vec::new()));
-            }
-        }
-        // Even if no event has personal data, send one command, so that there is a receipt.
-        if covered.is_empty() {
-            let first = self.events.keys().next();
-            empty.extend(first.map(|event_id| (*event_id, Vec::new())));
-        }
-        rounds.push(empty);
-        let erase = |(event_id, numbers)| (event_id, Service::EraseEnvelopes { numbers });
-        let rounds = rounds.into_iter();
-        rounds.map(|round| round.into_iter().map(erase).collect()).collect()
-    }
 }
 
 /// An event ID with as many of its entry numbers as fit in one command.
@@ -499,27 +474,6 @@ fn chunks<'a>(entries: impl IntoIterator<Item = &'a (u64, u32)>) -> Vec<Chunk> {
         }
     }
     chunks
-}
-
-/// Orders an erasure so that a retry still finds everything that a failure left: an entry outlives those found through
-/// it. Direct matches therefore go last, and within an event older entries go first.
-fn rounds<'a>(entries: impl Iterator<Item = &'a (u64, u32)>, matched: &BTreeSet<(u64, u32)>) -> Vec<Vec<Chunk>> {
-    let reached = entries.filter(|entry| !matched.contains(*entry));
-    // Stage 0 has the indirect matches and stage 1 the direct ones. Within a stage, round N takes the Nth chunk of
-    // every event, so different events can be erased concurrently.
-    let mut rounds = BTreeMap::<_, Vec<Chunk>>::new();
-    for (stage, chunks) in [chunks(reached), chunks(matched)].iter().enumerate() {
-        for same_event in chunks.chunk_by(|chunk, next| chunk.0 == next.0) {
-            for (index, chunk) in same_event.iter().enumerate() {
-                rounds.entry((stage, index)).or_default().push(chunk.clone());
-            }
-        }
-    }
-    rounds.into_values().collect()
-}
-
-fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
-    Some(router.cluster()?.map().sales.get(&event_id)?.group)
 }
 
 /// Returns the log index up to which each group's files must be cleared of erased data. It covers the erasures in
@@ -550,18 +504,4 @@ pub fn scrub_indexes(router: &dyn Router, findings: &Findings, done: &[(u64, u64
         }
     }
     Ok(indexes)
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn entry_is_erased_after_those_found_through_it() {
-        let full = ENVELOPES_PER_COMMAND_MAX as u32;
-        let mut entries: BTreeSet<_> = (0..=full).map(|number| (2, number)).collect();
-        entries.extend([(1, 0), (1, 1)]);
-        let expected = [vec![(1, vec![0]), (2, (0..full).collect())], vec![(2, vec![full])], vec![(1, vec![1])]];
-        assert_eq!(rounds(entries.iter(), &[(1, 1)].into()), expected);
-    }
 }

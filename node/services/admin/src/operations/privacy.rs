@@ -174,10 +174,8 @@ impl Admin {
         let unknown =
             || Problem::unknown_outcome().with_explanation("the erasure may be incomplete. Repeat the request");
         let consents = findings.erase_consents(router).await.map_err(|_| unknown())?;
-        let mut applied = Vec::new();
-        for round in findings.erasures(router) {
-            applied.extend(self.run_commands(round).await.map_err(|_| unknown())?);
-        }
+        let erased = findings.erase(Arc::clone(self.router()) as _, |round| self.run_commands(round));
+        let applied = erased.await.ok_or_else(unknown)?;
         let mut indexes = privacy_search::scrub_indexes(router, findings, &applied).map_err(|_| {
             let reason = "an event is being moved, and its copy was not erased. Repeat the request when \
                  the move has finished";

@@ -107,7 +107,7 @@ impl Search {
         Ok(findings)
     }
 
-    fn following_owners(&self) -> Search {
+    pub(super) fn following_owners(&self) -> Search {
         Search { follows_owners: true, ..self.clone() }
     }
 }
