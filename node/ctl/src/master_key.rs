@@ -19,16 +19,25 @@ pub enum Verb {
     /// Show whether each node has the key, and the progress of a rotation.
     Show,
     /// Switch to the key on the last line of every node's key file, and wait until the old key opens nothing.
-    Rotate,
-    /// End all links, baskets and sign-ins of the shop, and open payment links. Use it after a leak.
+    Rotate {
+        /// The old key has leaked: also do what `revoke-links` does, in the same step.
+        #[arg(long)]
+        leaked: bool,
+    },
+    /// End all links, baskets and sign-ins of the shop, and open payment links.
     RevokeLinks,
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let (key, advice): (MasterKey, _) = match verb {
         Verb::Show => (client.get(PATH)?, ""),
-        Verb::Rotate => (
-            rotate(client)?,
+        Verb::Rotate { leaked: true } => (
+            rotate(client, true)?,
+            "\nRemove the old key from the nodes' files. If you have a recovery file, download a new one.\n\
+             A shop with shop.secrets or ONSALE_SHOP_SECRETS keeps its links until you replace those secrets.",
+        ),
+        Verb::Rotate { leaked: false } => (
+            rotate(client, false)?,
             "\nRemove the old key from the nodes' files, and keep it with the older backups.\n\
              If you have a recovery file, download a new one.\n\
              If it has leaked, also run `onsale ctl master-key revoke-links`.",
@@ -39,7 +48,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         ),
     };
     if matches!(verb, Verb::RevokeLinks) && key.retired_key_ids.is_empty() {
-        eprintln!("warning: the master key was never rotated. If it has leaked, rotate it and revoke the links again");
+        eprintln!("warning: the master key was never rotated. If it has leaked, use `master-key rotate --leaked`");
     }
     let fields = "key_id retired_key_ids is_finished link_revocations";
     let columns = "node_id state new_key_id remaining unread_events file_error";
@@ -50,7 +59,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 
 /// Starts a rotation, or resumes waiting for one, until all data keys are *rewrapped*: encrypted with the new master
 /// key. Fails if that stops making progress.
-fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
+fn rotate(client: &Client, leaked: bool) -> anyhow::Result<MasterKey> {
     let mut key: MasterKey = client.get(PATH)?;
     for node in &key.nodes {
         if let Some(error) = &node.file_error {
@@ -59,12 +68,15 @@ fn rotate(client: &Client) -> anyhow::Result<MasterKey> {
     }
     let remaining = |key: &MasterKey| key.nodes.iter().map(|node| node.remaining).sum::<u64>();
     if let Some(key_id) = key.nodes.iter().find_map(|node| node.new_key_id.clone()) {
-        key = client.post(&format!("{PATH}/rotate"), &RotateMasterKey { key_id })?;
+        key = client.post(&format!("{PATH}/rotate"), &RotateMasterKey { key_id, leaked })?;
     } else if key.retired_key_ids.is_empty() || remaining(&key) == 0 {
         bail!(
             "no node has a new key, and nothing is left to rewrap. To start a rotation, generate a key with \
              `openssl rand -hex 32`, and add it as the last line of every node's master key file"
         );
+    } else if leaked {
+        // The rotation that is under way may have been started without the flag.
+        key = client.post(&format!("{PATH}/revoke-links"), &json!({}))?;
     }
     let (mut before, mut changed_at) = (remaining(&key), Instant::now());
     while !key.is_finished {

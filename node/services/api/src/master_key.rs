@@ -36,6 +36,9 @@ pub struct NodeKey {
 pub struct RotateMasterKey {
     /// The `new_key_id` that every node reports.
     pub key_id: String,
+    /// Also ends the links and the shop's API key, which a holder of the old key could forge.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub leaked: bool,
 }
 
 pub fn key_name(id: u64) -> String {

@@ -102,7 +102,7 @@ impl Admin {
             .map_err(|_| Problem::bad_request("key_id: must be the 16-digit ID of a key, not the key itself"))?;
         let (name, before) = (key_name(key_id), self.master_key().await);
         if before.key_id.as_ref() == Some(&name) {
-            return Ok(before);
+            return if request.leaked { self.revoke_links().await } else { Ok(before) };
         }
         if before.retired_key_ids.contains(&name) {
             return Err(conflict(format!("the key {name} is retired and cannot be used again. Generate a new one")));
@@ -120,9 +120,12 @@ impl Admin {
             };
             return Err(conflict(format!("cannot rotate to the key {name}: node {} {error}", node.node_id)));
         }
-        let rotated = self.shop_master().await.map_err(conflict)?.rotated(key_id);
+        let master = self.shop_master().await.map_err(conflict)?;
+        let rotated = if request.leaked { master.rotated_after_leak(key_id) } else { master.rotated(key_id) };
         let rotated = rotated.ok_or_else(|| conflict("the keys have just changed. Try again"))?;
-        self.put_keyring(&rotated, None).await
+        let shop_key = request.leaked.then(|| shop::new_key(&rotated)).transpose();
+        let shop_key = shop_key.map_err(|_| internal("cannot generate a random key"))?;
+        self.put_keyring(&rotated, shop_key).await
     }
 
     pub async fn revoke_links(&self) -> Answer<MasterKey> {

@@ -43,11 +43,20 @@ impl MasterKeys {
         next.with_new_keyring()
     }
 
+    /// Works like `rotated`, and revokes the links in the same keyring, which the old key cannot open.
+    pub fn rotated_after_leak(&self, key_id: u64) -> Option<MasterKeys> {
+        self.with_new_link_key()?.rotated(key_id)
+    }
+
     pub fn with_links_revoked(&self) -> Option<MasterKeys> {
+        self.with_new_link_key()?.with_new_keyring()
+    }
+
+    fn with_new_link_key(&self) -> Option<MasterKeys> {
         let mut next = self.clone();
         next.link_key = random().ok()?;
         next.keyring.link_revocations += 1;
-        next.with_new_keyring()
+        Some(next)
     }
 
     fn with_new_keyring(mut self) -> Option<MasterKeys> {
@@ -96,6 +105,16 @@ mod tests {
         assert!(MasterKeys::unlock(&[[1; 32], [2; 32]], Some(third.keyring())).is_none());
         let all = MasterKeys::unlock(&[[1; 32], [3; 32]], Some(third.keyring())).unwrap();
         assert!(all.rotated(first.id()).is_none());
+    }
+
+    #[test]
+    fn leaked_key_derives_no_credential_after_one_change() {
+        let both = MasterKeys::unlock(&[[1; 32], [2; 32]], None).unwrap();
+        let keyring = both.rotated_after_leak(both.spare[1].id).unwrap().keyring;
+        assert_eq!((keyring.revision, keyring.link_revocations), (1, 1));
+        assert!(MasterKeys::unlock(&[[1; 32]], Some(&keyring)).is_none());
+        let new = MasterKeys::unlock(&[[2; 32]], Some(&keyring)).unwrap();
+        assert_ne!(new.derive_revocable("a", &[]), both.derive_revocable("a", &[]));
     }
 
     #[test]

@@ -29,6 +29,14 @@ fn rotation_requires_every_node_and_makes_the_old_key_unnecessary() {
     fs::copy(&shared, &own).unwrap();
     let rotated = sale.ctl("master-key rotate");
     assert_eq!(rotated["retired_key_ids"].as_array().unwrap().len(), 1);
+    assert_eq!(rotated["link_revocations"], 0);
+    // A second rotation, after a leak, also revokes the links.
+    let (leaked, new) = (new, "cd".repeat(32));
+    for file in [&shared, &own] {
+        fs::write(file, format!("{leaked}\n{new}")).unwrap();
+    }
+    let rotated = sale.ctl("master-key rotate --leaked");
+    assert_eq!((&rotated["link_revocations"], rotated["retired_key_ids"].as_array().unwrap().len()), (&json!(1), 2));
     sale.sell(&sale.shop, sale.event, &BOB);
 
     // Afterwards, the old key alone is useless, and the new one alone reads data from before and after.
