@@ -246,6 +246,7 @@ impl Running {
         }));
         admin.start_customers();
         admin.manage_backup(&shipping);
+        tokio::spawn(Arc::clone(&admin).run_audit_checkpoints(Arc::clone(&shipping)));
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         admin.start_migration(migration);

@@ -4,6 +4,8 @@ use std::path::{Path, PathBuf};
 
 use serde::{Deserialize, Serialize};
 
+const DAY_S: u32 = 86_400;
+
 #[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct BackupConfig {
@@ -15,6 +17,9 @@ pub struct BackupConfig {
     pub keep_days: u32,
     /// The minimum time for which the Raft log keeps an entry, so that the backup can catch up after an outage.
     pub patience_s: u32,
+    /// The time between two audit checkpoints that cover all events.
+    #[serde(skip_serializing_if = "is_daily")]
+    pub checkpoint_every_s: u32,
     /// The object store's endpoint, region and credentials. Empty values default to the usual `AWS_*` variables.
     pub endpoint: String,
     pub region: String,
@@ -31,6 +36,10 @@ pub struct BackupConfig {
     pub allow_private: Vec<String>,
 }
 
+fn is_daily(every_s: &u32) -> bool {
+    *every_s == DAY_S
+}
+
 impl Default for BackupConfig {
     fn default() -> Self {
         BackupConfig {
@@ -38,6 +47,7 @@ impl Default for BackupConfig {
             every_ms: 2_000,
             keep_days: 14,
             patience_s: 60,
+            checkpoint_every_s: DAY_S,
             endpoint: String::new(),
             region: String::new(),
             access_key_id: String::new(),
@@ -80,6 +90,9 @@ impl BackupConfig {
         }
         if self.patience_s > 3_600 {
             return Err(("backup.patience_s", "must be between 0 and 3600"));
+        }
+        if !(1..=DAY_S).contains(&self.checkpoint_every_s) {
+            return Err(("backup.checkpoint_every_s", "must be between 1 and 86400"));
         }
         if self.access_key_id.is_empty() != self.secret_access_key.is_empty() {
             let reason = "must be set together with backup.secret_access_key";

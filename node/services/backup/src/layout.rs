@@ -8,6 +8,7 @@
 //! repairs/G                       empty: a drill has found damage that a new snapshot of the group would repair
 //! repairs/ID                      empty: a drill has found this picture damaged or missing
 //! uploads/ID                      an uploaded picture
+//! checkpoints/SIZE                an audit checkpoint as plain text; never encrypted, replaced or deleted
 //! probes/ID                       written and deleted by a test of the store
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
@@ -34,6 +35,7 @@ pub(crate) const DRILL: &str = "drill";
 pub(crate) const REPAIRS: &str = "repairs";
 pub(crate) const DIVERGED: &str = "diverged";
 pub(crate) const UPLOADS: &str = "uploads";
+pub(crate) const CHECKPOINTS: &str = "checkpoints";
 pub(crate) const PROBES: &str = "probes";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";

@@ -15,7 +15,7 @@ use bytes::Bytes;
 use self::cipher::Cipher;
 pub use self::guarded::AddressFilter;
 use crate::BackupConfig;
-use crate::layout::{CLUSTER, Damage};
+use crate::layout::{CHECKPOINTS, CLUSTER, Damage};
 
 /// The most requests that one reader or one deletion has open.
 pub(crate) const PARALLEL_REQUESTS: usize = 32;
@@ -131,6 +131,12 @@ impl Store {
     /// Writes an object unless it exists. If two writers race, exactly one wins.
     pub(crate) fn put_if_absent(&self, name: &str, bytes: Bytes) -> anyhow::Result<()> {
         self.write(name, bytes, false)
+    }
+
+    /// Adds a checkpoint of an audit log with `size` records. It is a signed hash, which an auditor reads without a key.
+    pub fn add_checkpoint(&self, size: u64, note: String) -> anyhow::Result<()> {
+        let name = format!("{CHECKPOINTS}/{size:020}");
+        self.backend.put(&name, note.into(), false).with_context(|| format!("cannot write {self}/{name}"))
     }
 
     fn write(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {

@@ -42,6 +42,29 @@ fn lost_chunk_and_lost_claim_are_repaired() {
 }
 
 #[test]
+fn audit_checkpoints_reach_the_backup_and_verify_an_export() {
+    let store = tempfile::tempdir().unwrap();
+    let mut config = backup_config(store.path());
+    config.backup.checkpoint_every_s = 1;
+    let local = crate::support::nodes::start(1, config);
+    let event = open_event(&local);
+    sell(&local, event, 0);
+    let export = local.directory().join("all.audit");
+    // The export would record tree heads itself, so wait until the node has recorded the event's.
+    let size = until("the event has a tree head", || {
+        let lines = ApiCall::new(&local, "GET", "/v1/audit/lines").send_to(&local.nodes()[0].http_address).text();
+        lines.contains(&format!("event/{event}/changes")).then(|| lines.lines().count())
+    });
+    let checkpoint = until("a checkpoint covers it", || {
+        let files = store.path().join("checkpoints").read_dir().ok()?.flatten();
+        files.map(|it| it.path()).max().filter(|it| it.file_name() >= Some(format!("{size:020}").as_ref()))
+    });
+    ctl(&local, &["audit", "export", path_str(&export)]).unwrap();
+    let verdict = onsale(&["verify-audit", path_str(&export), "--checkpoint", path_str(&checkpoint)]).unwrap();
+    assert_contains(&verdict, "verified");
+}
+
+#[test]
 fn leader_without_a_backup_shows_in_the_lag_of_other_nodes() {
     let store = tempfile::tempdir().unwrap();
     let (mut local, _) = start(store.path(), 3);

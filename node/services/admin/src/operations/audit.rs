@@ -6,6 +6,8 @@
 //! Each group's leader answers for the logs in its group, and the node that was called merges the answers. If one group
 //! cannot answer, the whole request fails.
 
+mod checkpoints;
+
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
@@ -170,6 +172,11 @@ impl Admin {
             size = result.await?.size.max(size);
         }
         self.check_no_event_moved(&map)?;
+        self.sign_cluster_log(&signer, size).await
+    }
+
+    /// Signs the head of the cluster's audit log, once this node's copy has `size` records.
+    async fn sign_cluster_log(&self, signer: &Signer, size: u64) -> Answer<SignedCheckpoint> {
         let log = self.cluster_audit_log(size).await?;
         let size = log.size() as u64;
         let root = self.with_trees(ROOT_GROUP, move |trees| trees.root(&log));
@@ -178,8 +185,12 @@ impl Admin {
 
     /// Records the tree head of each of a group's audit logs that has grown. A frozen sale keeps its earlier heads.
     pub async fn record_tree_heads(&self, group: GroupId) -> Answer<RecordedTreeHeads> {
+        self.record_tree_heads_of(group, |_| true).await
+    }
+
+    async fn record_tree_heads_of(&self, group: GroupId, wanted: impl Fn(u64) -> bool) -> Answer<RecordedTreeHeads> {
         let cluster = &self.parts.cluster;
-        let logs = self.audit_logs(group, AuditScope::Unfrozen, |_| true).await?;
+        let logs = self.audit_logs(group, AuditScope::Unfrozen, wanted).await?;
         if group != ROOT_GROUP {
             let cluster_log = cluster.audit_log();
             let heads = self.with_trees(group, move |trees| trees.new_tree_heads(group, &logs, &cluster_log));
