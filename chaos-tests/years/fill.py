@@ -86,6 +86,7 @@ class Seller:
             "edits": {"currency": "EUR", "types": [{"id": "adult"}], "products": products},
         }
         event: int = self.platform.call("POST", "/v1/events-from-products", body, key)["event_id"]
+        self.platform.call("PUT", f"/v1/events/{event}/sellers", {"invited_only": False}, key)
         # By default, contacts are erased after 400 days, which would leave much less data.
         self.platform.call("PATCH", f"/v1/events/{event}/privacy", {"contact": {"keep_days": 4_000}}, key)
         self.platform.call("POST", f"/v1/events/{event}/open", None, key)

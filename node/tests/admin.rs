@@ -18,6 +18,7 @@ mod controls;
 mod counter;
 mod counter_refunds;
 mod customers;
+mod defaults;
 mod examples;
 mod forwarding;
 mod gift_cards;

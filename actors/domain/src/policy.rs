@@ -112,6 +112,8 @@ impl RefundTier {
     /// The terms of an event without a policy: a full refund until the event ends. It applies only from version 3 of
     /// the replicated log's rules on.
     pub const UNTIL_END: RefundTier = RefundTier { before_ms: u64::MAX, share_ppm: WHOLE_PPM, fee: 0 };
+    /// A full refund until the start.
+    pub const UNTIL_START: RefundTier = RefundTier { before_ms: 0, share_ppm: WHOLE_PPM, fee: 0 };
 }
 
 /// The ways in which a ticket may change hands. Each includes those before it.

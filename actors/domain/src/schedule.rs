@@ -9,8 +9,8 @@ use crate::check_in::{EntryRule, TicketClass, is_at_door};
 use crate::inventory::{SLOTS_MAX, Slot};
 use crate::policy::Policy;
 
-/// How long an event lasts if nothing sets its end.
-pub(crate) const DEFAULT_DURATION_MS: u64 = 86_400_000;
+/// How long an entry rule without an end lasts, and an event whose schedule has no default duration.
+pub const DAY_MS: u64 = 86_400_000;
 
 /// The times of an event that do not depend on its policy, in Unix milliseconds.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -25,9 +25,11 @@ pub struct Schedule {
     pub moves: u32,
     /// The deadline for the full refund that the last change entitles buyers to.
     pub refund_until_ms: u64,
+    /// How long the event lasts if nothing sets its end. `None`: a day.
+    pub default_duration_ms: Option<u64>,
 }
 
-stored!(Schedule: starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms moves refund_until_ms);
+stored!(Schedule: [104: 1 default_duration_ms] starts_at_ms ends_at_ms sale_opens_at_ms sale_closes_at_ms moves refund_until_ms);
 
 impl Schedule {
     /// The `ends_at_ms` of an event without the default end: see `Feature::OpenEndedEvents`.
@@ -41,7 +43,7 @@ impl Schedule {
     /// Returns what `Sale::sale_closes_ms` would under this schedule and a policy.
     pub fn sale_closes_ms(&self, policy: &Policy) -> Option<u64> {
         let timetable = Timetable::new(policy);
-        let ends_ms = timetable.event_ends_ms(self.starts_at_ms, self.ends_at_ms);
+        let ends_ms = timetable.event_ends_ms(self);
         let window_ends_ms = self.sale_closes_at_ms.or(ends_ms);
         let gates_close_ms = timetable.gates_close_ms();
         gates_close_ms.into_iter().chain(window_ends_ms).min()
@@ -144,9 +146,10 @@ impl Timetable {
         self.last_end_ms.filter(|_| self.open_from_ms.is_none())
     }
 
-    /// Returns the end of the last entry rule. A rule without an end lasts until `ends_ms`, or else a day from its own
-    /// or the event's start.
-    pub(crate) fn event_ends_ms(&self, starts_ms: Option<u64>, ends_ms: Option<u64>) -> Option<u64> {
+    /// Returns the end of the last entry rule. Otherwise the event lasts until the schedule's end, or else for its
+    /// default duration, and for a day from an entry rule without an end that begins after its start.
+    pub(crate) fn event_ends_ms(&self, schedule: &Schedule) -> Option<u64> {
+        let ends_ms = schedule.ends_at_ms;
         self.gates_close_ms().or_else(|| {
             if ends_ms == Some(Schedule::NO_END) {
                 return None;
@@ -154,8 +157,12 @@ impl Timetable {
             if ends_ms.is_some() {
                 return ends_ms.max(self.last_end_ms);
             }
-            let from_ms = starts_ms?.max(self.open_from_ms.unwrap_or(0));
-            Some(from_ms.saturating_add(DEFAULT_DURATION_MS)).max(self.last_end_ms)
+            let starts_ms = schedule.starts_at_ms?;
+            let ends_ms = match self.open_from_ms.filter(|from_ms| *from_ms > starts_ms) {
+                Some(from_ms) => from_ms.saturating_add(DAY_MS),
+                None => starts_ms.saturating_add(schedule.default_duration_ms.unwrap_or(DAY_MS)),
+            };
+            Some(ends_ms).max(self.last_end_ms)
         })
     }
 

@@ -14,6 +14,7 @@ mod corrections;
 mod counter;
 mod counter_refunds;
 mod customers;
+mod defaults;
 mod delivery;
 mod entry;
 mod exchanges;

@@ -17,6 +17,7 @@ const _: () = {
     assert!(level::SCHEDULES == Feature::Schedules.level());
     assert!(level::UPLOAD_FILES == Feature::UploadFiles.level());
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
+    assert!(level::SAFE_DEFAULTS == Feature::SafeDefaults.level());
     assert!(level::ORGANISERS == Feature::Organisers.level());
     assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.start).is_organiser());
     assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser());

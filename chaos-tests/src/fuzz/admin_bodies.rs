@@ -204,7 +204,7 @@ pub fn run(data: &[u8]) {
         36 => check(read::<requests::Collected>(&body), |_| Ok(())),
         37 => check(read::<requests::CatalogueQuery>(&body), |request| request.into_request().map(drop)),
         38 => check(read(&body), |listing| {
-            for medium in &requests::listing(1, listing)?.media {
+            for medium in &requests::listing(1, listing, None)?.media {
                 assert!(medium.url.to_lowercase().starts_with("http"));
             }
             Ok(())

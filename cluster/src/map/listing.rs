@@ -14,6 +14,13 @@ pub struct Listing(pub Arc<pb::PutListing>);
 // The message has no floating-point field.
 impl Eq for Listing {}
 
+impl Listing {
+    /// Returns whether opening the sale is to publish the event.
+    pub fn awaits_opening(&self) -> bool {
+        self.0.is_draft && self.0.draft_access() == pb::DraftAccess::UntilOpening
+    }
+}
+
 impl Map {
     /// Stores a listing, and copies its time zone to the sale.
     pub(super) fn change_listing(&mut self, put: &pb::PutListing) -> Result<(), MapRejection> {

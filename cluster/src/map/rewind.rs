@@ -123,8 +123,12 @@ impl Map {
         let mut kept = super::Sellers::clone(&later.sellers);
         // An event that was deleted later comes back with its invitations, and as restricted as it was.
         kept.restore_grants(sellers, later);
-        kept.restricted.extend(sellers.restricted.iter().filter(|it| !later.sales.contains_key(it)));
-        kept.restricted.retain(|it| sales.contains_key(it));
+        for (kept, old) in
+            [(&mut kept.restricted, &sellers.restricted), (&mut kept.for_bound_keys, &sellers.for_bound_keys)]
+        {
+            kept.extend(old.iter().filter(|it| !later.sales.contains_key(it)));
+            kept.retain(|it| sales.contains_key(it));
+        }
         if **sellers != kept {
             *sellers = Arc::new(kept);
             report.notes.push("kept: agents, their invitations and excluded partners".into());
@@ -203,12 +207,16 @@ impl Map {
         report
     }
 
-    /// Makes an event a draft, if the log level has drafts.
+    /// Makes an event a draft, as private as the log level allows.
     pub fn unpublish(&mut self, sale_id: u64) {
+        let has_private_links = self.log_level() >= level::SAFE_DEFAULTS;
         if self.log_level() > level::FIRST && self.sales.contains_key(&sale_id) {
             let listing = self.listings.entry(sale_id).or_insert_with(|| Listing(Arc::default()));
             let listing = Arc::make_mut(&mut listing.0);
             (listing.sale_id, listing.is_draft) = (sale_id, true);
+            if has_private_links {
+                listing.set_draft_access(pb::DraftAccess::PrivateLink);
+            }
         }
     }
 
@@ -289,6 +297,7 @@ impl RewindReport {
             file_zone: _,
             offset: _,
             open_ended: _,
+            default_duration_ms: _,
             version: _,
         } = &*details;
         let (undone, last) = (self.events.entry(*sale_id).or_default(), &later.details);
@@ -313,13 +322,13 @@ impl RewindReport {
         }
         let empty = pb::PutListing::default();
         let [old, last] = [listing, later.listings.get(&event)].map(|it| it.map_or(&empty, |it| &*it.0));
-        let pb::PutListing { sale_id: _, kind, city, zone, texts, media, is_draft } = old;
+        let pb::PutListing { sale_id: _, kind, city, zone, texts, media, is_draft, draft_access } = old;
         let undone = self.events.entry(event).or_default();
         let is_changed = [kind, city, zone] != [&last.kind, &last.city, &last.zone];
         undone.record_if_changed("listing", is_changed);
         undone.record_if_changed("listing", (texts, media) != (&last.texts, &last.media));
         undone.record_if_changed("publication", *is_draft && !last.is_draft);
-        let is_unpublished = !*is_draft && last.is_draft;
+        let is_unpublished = last.is_draft && (!*is_draft || *draft_access != last.draft_access);
         self.note_kept("draft status of event", is_unpublished.then_some(event));
         is_unpublished
     }

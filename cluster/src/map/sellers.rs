@@ -8,6 +8,7 @@ use onsale_proto::log::v1::change_sellers::Action;
 use onsale_proto::log::v1::{Agent, AgentGrant, ChangeSellers};
 
 use super::{Map, MapRejection, Partner, SaleEntry};
+use crate::level;
 
 /// The most partners about which one organiser decides, and the most invitations of each.
 const AGENTS_MAX: usize = 500;
@@ -19,6 +20,8 @@ pub struct Sellers {
     agents: BTreeMap<u32, BTreeMap<String, Agent>>,
     /// The events that admit only the shop, their organiser's counter and invited partners.
     pub restricted: BTreeSet<u64>,
+    /// Those of them that also admit the keys which are bound to their organiser.
+    pub for_bound_keys: BTreeSet<u64>,
     /// The partners as which the shop sells, besides its built-in one.
     pub shops: BTreeSet<u32>,
 }
@@ -27,10 +30,11 @@ pub struct Sellers {
 impl Eq for Sellers {}
 
 impl Sellers {
-    pub(super) fn new(agents: Vec<Agent>, restricted: Vec<u64>, shops: Vec<u32>) -> Sellers {
+    pub(super) fn new(agents: Vec<Agent>, restricted: Vec<u64>, for_bound_keys: Vec<u64>, shops: Vec<u32>) -> Sellers {
         let mut sellers = Sellers {
             agents: BTreeMap::new(),
             restricted: restricted.into_iter().collect(),
+            for_bound_keys: for_bound_keys.into_iter().collect(),
             shops: shops.into_iter().collect(),
         };
         agents.into_iter().for_each(|it| sellers.insert(it));
@@ -142,9 +146,14 @@ impl Map {
         if !events.iter().all(|it| self.sales.contains_key(it)) {
             return Err(MapRejection::UnknownSale);
         }
-        let restricted = &mut Arc::make_mut(&mut self.sellers).restricted;
+        let admits_bound_keys = is_restricted && self.log_level() >= level::SAFE_DEFAULTS;
+        let sellers = Arc::make_mut(&mut self.sellers);
         for event in events {
-            set_member(restricted, *event, is_restricted);
+            // An event that was restricted before does not start to admit more partners.
+            if sellers.restricted.contains(event) != is_restricted {
+                set_member(&mut sellers.restricted, *event, is_restricted);
+                set_member(&mut sellers.for_bound_keys, *event, admits_bound_keys);
+            }
         }
         Ok(())
     }
@@ -154,6 +163,7 @@ impl Map {
         let series = BTreeSet::from_iter(self.series.values().map(|it| it.series_id));
         let sellers = Arc::make_mut(&mut self.sellers);
         sellers.restricted.remove(&event);
+        sellers.for_bound_keys.remove(&event);
         for agent in sellers.agents.values_mut().flat_map(BTreeMap::values_mut) {
             agent.grants.retain(|it| self.sales.contains_key(&it.id) || it.is_series && series.contains(&it.id));
         }
@@ -202,7 +212,8 @@ mod tests {
             grants: vec![AgentGrant { id: 5, ..AgentGrant::default() }],
             ..Agent::default()
         });
-        let mut map = Map { sellers: Sellers::new(agents.into(), Vec::new(), Vec::new()).into(), ..Map::default() };
+        let mut map =
+            Map { sellers: Sellers::new(agents.into(), Vec::new(), Vec::new(), Vec::new()).into(), ..Map::default() };
         let mut later = map.clone();
         later.remove_sellers_of(5);
         let counts = |map: &Map| Vec::from_iter(map.sellers.agents().map(|it| it.grants.len()));

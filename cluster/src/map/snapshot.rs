@@ -124,6 +124,7 @@ impl Map {
             reference_salt: reference_salt.clone(),
             second_factor_teams: second_factor_teams.iter().cloned().collect(),
             agents: sellers.agents().cloned().collect(),
+            events_for_bound_keys: sellers.for_bound_keys.iter().copied().collect(),
             restricted_events: sellers.restricted.iter().copied().collect(),
             shop_partners: sellers.shops.iter().copied().collect(),
             identity_providers: identity_providers.values().cloned().collect(),
@@ -175,6 +176,7 @@ impl Map {
             backup,
             agents,
             restricted_events,
+            events_for_bound_keys,
             shop_partners,
         } = snapshot;
         let raised = level::from_proto(log_level.as_ref());
@@ -187,7 +189,7 @@ impl Map {
             restore_id,
             reference_salt: bytes::Bytes::copy_from_slice(&reference_salt),
             second_factor_teams: second_factor_teams.into_iter().collect(),
-            sellers: super::Sellers::new(agents, restricted_events, shop_partners).into(),
+            sellers: super::Sellers::new(agents, restricted_events, events_for_bound_keys, shop_partners).into(),
             keyring,
             backup,
             version,

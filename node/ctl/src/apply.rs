@@ -225,6 +225,9 @@ fn execute(
             crate::terminal::warn(&client.patch::<ChangedEvent>(&path, &change)?.warnings)
         }
         Step::Listing(listing) => _ = client.put::<serde_json::Value>(&format!("{path}/listing"), &listing)?,
+        Step::Sellers { invited_only } => {
+            client.call("PUT", &format!("{path}/sellers"), &json!({ "invited_only": invited_only }))?
+        }
         Step::OpenAt(time) => _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?,
         Step::Rules { to, .. } => {
             client.put::<Applied>(&format!("{path}/rules"), &to)?;

@@ -216,6 +216,11 @@ pub enum Noun {
         #[command(subcommand)]
         verb: Option<crate::clock::Clock>,
     },
+    /// List the settings that can lose money or disclose something, and fix them.
+    Safety {
+        #[command(subcommand)]
+        verb: Option<crate::safety::Safety>,
+    },
     /// Manage the actors that hold organisers' series, shared codes, cash sessions and halls.
     #[command(subcommand)]
     Organisers(crate::organisers::Verb),

@@ -50,6 +50,7 @@ mod replacement;
 mod reports;
 mod revision;
 mod rollout;
+mod safety;
 mod section_status;
 mod series;
 mod shedding;
@@ -147,6 +148,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Leases(verb) => leases::run(&client, verb)?,
         args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
         args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
+        args::Noun::Safety { verb } => safety::run(&client, verb)?,
         args::Noun::Backup(verb) => backup::run(&client, verb)?,
         args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
         args::Noun::Invoices(command) => invoices::run(&client, command)?,

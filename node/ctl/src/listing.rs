@@ -25,7 +25,7 @@ pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
     if listing != current {
         listing = client.put(&path, &listing)?;
     }
-    let (kind, city, draft) = (&listing.kind, &listing.city, listing.draft);
+    let (kind, city, draft) = (&listing.kind, &listing.city, listing.draft.unwrap_or_default());
     let mut lines = vec![format!("kind: {kind}\ncity: {city}\ndraft: {draft}")];
     for (language, text) in &listing.texts {
         lines.push(format!("title ({language}): {}", text.title));
@@ -41,7 +41,9 @@ pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
 fn apply_edit(mut listing: Listing, edit: EditListing) -> Listing {
     listing.kind = edit.kind.unwrap_or(listing.kind);
     listing.city = edit.city.unwrap_or(listing.city);
-    listing.draft = edit.draft.unwrap_or(listing.draft);
+    if edit.draft.is_some() {
+        (listing.draft, listing.draft_access) = (edit.draft, None);
+    }
     if edit.title.is_some() || edit.description.is_some() {
         let language = edit.language.trim().to_lowercase().replace('_', "-");
         let current = listing.texts.remove(&language).unwrap_or_default();

@@ -253,6 +253,7 @@ impl Running {
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
         tokio::spawn(Arc::clone(&admin).run_series());
+        tokio::spawn(Arc::clone(&admin).run_publication());
         tokio::spawn(Arc::clone(&admin).run_owner_emails());
         admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);

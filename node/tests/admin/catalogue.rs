@@ -20,6 +20,7 @@ fn partner_finds_published_hot_and_upcoming_events() {
     }
     node.order(best_hold(hot, 1));
     set("PUT", soon, "/policy", POLICY);
+    set("PUT", soon, "/listing", r#"{"draft": false}"#);
     set("PUT", draft, "/listing", r#"{"draft": true}"#);
     set("PATCH", hot, "", r#"{"starts_at": "2099-07-01T17:30:00Z"}"#);
     let listing = r#"{"kind": "Opera", "zone": "Europe/Berlin", "texts": {"zh": {"title": "阿依达"}}}"#;

@@ -5,6 +5,7 @@ use crate::check_in::TicketClass;
 use crate::features::Feature;
 use crate::rejection::Phase;
 use crate::sale::Sale;
+use crate::schedule::Schedule;
 use crate::ticket::Ticket;
 
 impl Sale {
@@ -16,13 +17,14 @@ impl Sale {
         }
     }
 
-    /// Returns the end of the last slot or entry rule, or else the organiser's end, or else a day after the start.
-    /// `None`: the event never ends.
+    /// Returns the end of the last slot or entry rule, or else the organiser's end, or else that of the default
+    /// duration. `None`: the event never ends.
     pub fn event_ends_ms(&self) -> Option<u64> {
-        let schedule = self.after_sale_header().schedule;
-        let explicit_end_ms = schedule.and_then(|it| it.ends_at_ms);
         let timetable = &self.after_sale.timetable;
-        timetable.event_ends_ms(self.event_starts_ms(), explicit_end_ms)
+        match &self.after_sale_header().schedule {
+            Some(schedule) => timetable.event_ends_ms(schedule),
+            None => timetable.event_ends_ms(&Schedule { starts_at_ms: self.event_starts_ms(), ..Schedule::default() }),
+        }
     }
 
     #[inline]

@@ -46,6 +46,19 @@ fn an_event_ends_with_its_last_entry_rule_or_a_day_after_its_start() {
 }
 
 #[test]
+fn default_duration_ends_an_event_unless_entry_begins_on_a_later_day() {
+    let schedule = Schedule { starts_at_ms: Some(START_MS), default_duration_ms: Some(1_000), ..Schedule::default() };
+    for (from_ms, ends_ms) in [(0, START_MS + 1_000), (START_MS + DAY_MS, START_MS + 2 * DAY_MS)] {
+        let mut shop = Shop::new("");
+        shop.run(Service::SetSchedule { schedule });
+        let mut policy = Policy::default();
+        policy.entry.rules = vec![EntryRule { from_ms, ..EntryRule::default() }];
+        shop.run(Service::SetPolicy { policy: Arc::new(policy) });
+        assert_eq!([ends_ms - 1, ends_ms].map(|at_ms| shop.sale.phase_at(at_ms)), [Phase::Open, Phase::Closed]);
+    }
+}
+
+#[test]
 fn best_available_skips_sections_whose_entry_has_ended() {
     let rows = vec![RowPlan { seats: vec![SeatPlan::default(); 4] }];
     let section = SectionPlan::Seated { focal_x: 0, focal_y: 0, rows };

@@ -88,6 +88,7 @@ fn reschedule(d: &Draw<'_>) -> Option<()> {
             starts_at_ms: Some(STARTS_MS),
             moves: d.below(2),
             refund_until_ms: STARTS_MS,
+            default_duration_ms: d.sale.has(onsale_domain::Feature::SafeDefaults).then_some(3 * 3_600_000),
             ..Schedule::default()
         },
         policy: None,

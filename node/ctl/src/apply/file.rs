@@ -37,6 +37,7 @@ pub struct EventFile {
     pub sale_opens_at: Option<String>,
     pub sale_closes_at: Option<String>,
     pub listing: Option<Listing>,
+    pub invited_only: Option<bool>,
     #[serde(default)]
     pub test_mode: bool,
     /// Like all paths here, it is relative to the event file.
@@ -240,7 +241,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
         spec.details().create(spec.starts_at.as_deref())?;
     }
     if let Some(listing) = &spec.listing {
-        requests::listing(0, listing.clone()).map_err(|problem| anyhow!("listing: {}", problem.detail))?;
+        requests::listing(0, listing.clone(), None).map_err(|problem| anyhow!("listing: {}", problem.detail))?;
     }
     if spec.another && spec.starts_at.is_none() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");

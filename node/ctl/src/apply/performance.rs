@@ -95,6 +95,7 @@ pub(crate) fn changed_listing(client: &Client, spec: &EventFile, event: u64) -> 
     };
     let mut current: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
     current.zone.clear();
-    let differs = requests::listing(event, current)? != requests::listing(event, listing.clone())?;
+    let access = current.draft_access;
+    let differs = requests::listing(event, current, access)? != requests::listing(event, listing.clone(), access)?;
     Ok(differs.then(|| listing.clone()))
 }

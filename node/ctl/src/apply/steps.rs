@@ -32,6 +32,9 @@ pub enum Step {
         has_buyers: bool,
     },
     Listing(Listing),
+    Sellers {
+        invited_only: bool,
+    },
     /// Comes last, so that nothing is sold before the prices and the policy are set.
     OpenAt(String),
     Rules {
@@ -78,6 +81,8 @@ impl fmt::Display for Step {
                 Ok(())
             }
             Step::Listing(_) => write!(f, "set the listing"),
+            Step::Sellers { invited_only: true } => write!(f, "admit only invited partners"),
+            Step::Sellers { invited_only: false } => write!(f, "admit all partners"),
             Step::OpenAt(time) => write!(f, "open the sale at {}", local_time::at_venue(time)),
             Step::Rules { from, to } => write!(f, "set rules: {}", rule_changes(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {
@@ -145,6 +150,7 @@ pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
     steps.extend(prices.as_ref().map(|prices| Step::Prices { text: prices.text.clone(), changes: Vec::new() }));
     steps.extend(desired.policy.clone().map(Step::Policy));
     steps.extend(spec.listing.clone().map(Step::Listing));
+    steps.extend(spec.invited_only.map(|invited_only| Step::Sellers { invited_only }));
     steps.extend(spec.note.clone().map(Step::Note));
     steps.extend(spec.season_name.clone().map(Step::Season));
     steps.extend(spec.queue.as_ref().map(enable_queue).transpose()?);
@@ -238,6 +244,10 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         steps.extend((is_moved || !is_same).then_some(policy));
     }
     steps.extend(performance::changed_listing(client, spec, id)?.map(Step::Listing));
+    if let Some(invited_only) = spec.invited_only {
+        let current: serde_json::Value = client.get(&format!("/v1/events/{id}/sellers"))?;
+        steps.extend((current["invited_only"] != invited_only).then_some(Step::Sellers { invited_only }));
+    }
     let note = spec.note.clone().filter(|note| *note != event.note);
     steps.extend(note.map(Step::Note));
     if spec.season_name != event.entry.season {

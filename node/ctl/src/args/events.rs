@@ -356,7 +356,7 @@ pub struct EditListing {
     /// Link to a video. Can be repeated. Replaces all videos, and an empty string removes them.
     #[arg(long, value_name = "URL")]
     pub video: Vec<String>,
-    /// Whether partners' searches omit the event.
+    /// Whether the event is hidden from the public, also after its sale opens. It then opens through its private link.
     #[arg(long, value_name = "true|false")]
     pub draft: Option<bool>,
 }

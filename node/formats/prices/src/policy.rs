@@ -1,6 +1,7 @@
 //! Parses an event's policy: its rules for entry, refunds, transfers, commission and notifications. See
 //! `docs/reference/event-policy.md`. Amounts, timestamps and errors work as in price lists.
 
+mod defaults;
 mod entry;
 mod inventory;
 mod line;
@@ -18,6 +19,7 @@ use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use toml::de::DeTable;
 
+pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end};
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
@@ -40,6 +42,7 @@ pub struct PolicyContext {
     pub destinations: Vec<String>,
     /// 0 if the start time is not set.
     pub starts_at_ms: u64,
+    pub defaults: PolicyDefaults,
 }
 
 struct Parser<'t> {
@@ -147,24 +150,22 @@ impl Parser<'_> {
         let (remind_at_ms, opens_at_ms) = reminder.unwrap_or_default();
         let mut entry = self.entry(fields);
         let transfer = fields.get("transfer");
-        let destinations = fields.get("notifications");
-        let names = self.destinations(destinations);
+        let (destinations, is_silent) = self.notifications(fields);
         let policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.cx.starts_at_ms,
             inventory: self.inventory(fields, &mut entry),
             groups: self.table(fields.get("groups"), Self::groups),
             entry,
-            returns: self.table(fields.get("returns"), Self::returns),
+            returns: self.table(fields.get("returns"), Self::returns).or_else(|| self.cx.defaults.returns()),
             transfer: self.choice(transfer, &transfer_modes).unwrap_or_default(),
             sellers: self.rows(fields.get("sellers"), PARTNERS_MAX, Self::seller),
             referrals: self.rows(fields.get("referrals"), PARTNERS_MAX, Self::referral),
             suppliers: self.rows(fields.get("suppliers"), ROWS_MAX, Self::supplier),
             platform_pays: self.names(fields.get("platform_pays"), &self.cx.rules),
-            // An explicitly empty list turns off the default email too.
-            is_silent: destinations.is_some() && names.is_empty(),
+            is_silent,
             is_rotating_only: self.flag(fields.get("rotating_code_only")),
-            destinations: names,
+            destinations,
             statement_descriptor: self.descriptor(fields.get("statement_descriptor")),
             slow_payment_ms: self.table(fields.get("slow_payments"), Self::slow_payments).unwrap_or(0),
             bank_transfer: self.table(fields.get("bank_transfer"), Self::bank_transfer),
@@ -251,6 +252,25 @@ impl Parser<'_> {
     fn names(&mut self, value: Option<&Value<'_>>, allowed: &[String]) -> Vec<String> {
         let indices = Names::new(allowed).find_all(value, &mut self.reader).into_iter();
         indices.map(|at| allowed[usize::from(at)].clone()).collect()
+    }
+
+    /// Returns the event's destinations, and whether it sends nothing. With none, it uses the default email.
+    fn notifications(&mut self, fields: &mut Fields<'_, '_>) -> (Vec<String>, bool) {
+        let listed = fields.get("notifications");
+        let mut names = self.destinations(listed);
+        let wants_email = fields.get("buyer_email").and_then(|value| self.reader.flag(value));
+        if names.is_empty() {
+            // An explicitly empty list turns off the default email too.
+            return (names, !wants_email.unwrap_or(listed.is_none()));
+        }
+        if let Some(email) = &self.cx.defaults.email {
+            match (email.is_among(&names), wants_email) {
+                (true, Some(false)) => self.error(0..0, "`buyer_email` is false, but `notifications` lists email"),
+                (false, _) if wants_email.unwrap_or(email.is_added) => names.insert(0, email.destination.clone()),
+                _ => {}
+            }
+        }
+        (names, false)
     }
 
     fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {

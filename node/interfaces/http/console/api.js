@@ -177,8 +177,6 @@ export function send(method, path, ...bodyAndKey) {
   const isFile = typeof body === "string" || body instanceof Blob;
   const headers = {
     "x-onsale-console": "1",
-    // A new event or copy admits only invited partners. New dates of a series follow their source.
-    "onsale-sellers": "invited",
     "idempotency-key": key,
     "content-type": isFile ? "application/octet-stream" : "application/json",
   };

@@ -33,6 +33,7 @@ export const PAGES = [
   { part: "agents", name: "agents", right: "keys:read", icon: "shop", group: "manage" },
   { part: "payment-accounts", name: "payment-accounts", right: "money:read", icon: "card", group: "manage" },
   { part: "settings", name: "settings", right: "events:manage", icon: "settings", group: "manage" },
+  { part: "safety", name: "safety", right: "events:manage", icon: "alert", group: "manage" },
   { part: "audit", name: "audit", right: "audit:read", icon: "eye", group: "manage" },
   { part: "account", name: "account" },
   { part: "phone-guide", name: "phone-guide" },

@@ -10,6 +10,7 @@ use onsale_api::responses::Applied;
 use onsale_auth::role::Right::*;
 
 use crate::call::{Call, Response};
+use crate::cookie::is_from_console;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
@@ -35,8 +36,8 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Lists who may sell the event, with allotments and commissions.");
     routes.put("/v1/events/{event_id}/sellers", needs(ManageEvents), restrict)
         .query::<SellerScope>().body::<RestrictSellers>()
-        .summary("Admits all partners, or only invited ones. A request that creates or copies events does the latter \
-             if it has the header `Onsale-Sellers: invited`.");
+        .summary("Admits all partners, or only invited ones. A request that creates or copies an event can choose \
+             with the header `Onsale-Sellers`: `invited` or `all`.");
     routes.put("/v1/events/{event_id}/sellers/{partner_id}", needs(ManageEvents), assign)
         .query::<SellerScope>().body::<SellerTerms>()
         .summary("Invites a partner to the event or its series, and sets its allotment and commission.");
@@ -48,14 +49,13 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Records that an organiser's own agent has paid it.");
 }
 
-/// Returns whether the events that a request creates are to admit only invited partners.
-pub(crate) fn wants_invited_only(call: &Call) -> Result<bool, Problem> {
+/// Returns whether the events that a request creates are to admit only invited partners, if the request says so.
+pub(crate) fn invited_only(call: &Call) -> Result<Option<bool>, Problem> {
     match call.request.headers().get("onsale-sellers") {
-        None => Ok(false),
-        Some(value) if value.as_bytes().eq_ignore_ascii_case(b"invited") => Ok(true),
-        Some(_) => {
-            Err(Problem::bad_request("Onsale-Sellers: must be `invited`. Omit the header to admit all partners"))
-        }
+        None => Ok((is_from_console(&call.request) && !call.app.admin.has_safe_defaults()).then_some(true)),
+        Some(value) if value.as_bytes().eq_ignore_ascii_case(b"invited") => Ok(Some(true)),
+        Some(value) if value.as_bytes().eq_ignore_ascii_case(b"all") => Ok(Some(false)),
+        Some(_) => Err(Problem::bad_request("Onsale-Sellers: must be `invited` or `all`")),
     }
 }
 

@@ -1,7 +1,7 @@
 //! Handlers for the catalogue, an event's listing, and the issues that need the staff's attention.
 
 use onsale_api::listing::Listing;
-use onsale_api::requests::{self, CatalogueQuery};
+use onsale_api::requests::CatalogueQuery;
 use onsale_api::responses::{Attention, CataloguePage};
 use onsale_auth::role::Right::*;
 
@@ -37,8 +37,8 @@ async fn show(call: Call) -> Response {
 }
 
 async fn put(call: Call) -> Response {
-    let listing = requests::listing(call.event_id()?, call.json()?)?;
-    call.reply(move |admin| async move { admin.put_listing(listing).await }).await
+    let (event_id, listing) = (call.event_id()?, call.json()?);
+    call.reply(move |admin| async move { admin.set_listing(event_id, listing).await }).await
 }
 
 async fn attention(call: Call) -> Response {

@@ -22,9 +22,13 @@ pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Opti
     admin.cookie_names().iter().find_map(find).map(|(_, token)| *token)
 }
 
+pub(crate) fn is_from_console(request: &HttpRequest) -> bool {
+    request.headers().contains_key(CONSOLE_HEADER)
+}
+
 /// Refuses a write that a page of another origin may have caused.
 pub(crate) fn check_csrf(request: &HttpRequest) -> Result<(), Problem> {
-    if request.method() == Method::GET || request.headers().contains_key(CONSOLE_HEADER) {
+    if request.method() == Method::GET || is_from_console(request) {
         return Ok(());
     }
     Err(Problem::new(Reason::Forbidden, "a write request with a session cookie requires the header X-Onsale-Console"))

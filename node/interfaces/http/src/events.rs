@@ -17,6 +17,7 @@ use serde::Deserialize;
 
 use crate::call::{Call, Handled, Response};
 use crate::changes;
+use crate::cookie::is_from_console;
 use crate::policy::needs;
 use crate::route_table::RouteTable;
 
@@ -91,14 +92,9 @@ pub async fn create(call: Call) -> Response {
         }
     };
     let event = assign_organiser(event, &call.caller()?)?;
-    let invited_only = crate::agents::wants_invited_only(&call)?;
-    let created = call.run(|admin| async move {
-        let summary = admin.create(event).await?;
-        if invited_only {
-            admin.restrict_new_event(summary.entry.event_id).await?;
-        }
-        Ok(summary)
-    });
+    let (invited_only, is_from_console) = (crate::agents::invited_only(&call)?, is_from_console(&call.request));
+    let event = NewEvent { invited_only, is_from_console, ..event };
+    let created = call.run(|admin| async move { admin.create(event).await });
     Ok(match created.await? {
         Handled::Local(summary) => {
             let location = (LOCATION, format!("/v1/events/{}", summary.entry.event_id));

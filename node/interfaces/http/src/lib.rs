@@ -74,6 +74,7 @@ mod revision;
 mod revocation;
 mod route_table;
 mod routes;
+mod safety;
 mod search;
 mod seasons;
 mod seats;

@@ -2,12 +2,14 @@
 
 use actix_web::HttpResponse;
 use actix_web::http::header::LOCATION;
+use onsale_api::operation::NewEvent;
 use onsale_api::products::{EventFromProducts, ProductEdits, ProductList};
 use onsale_api::responses::EventSummary;
 use onsale_api::revision::Revised;
 use onsale_auth::role::Right::{ManageEvents, ReadEvents};
 
 use crate::call::{Call, Handled, Response};
+use crate::cookie::is_from_console;
 use crate::events::{assign_organiser, with_event};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -41,15 +43,11 @@ async fn edit(call: Call) -> Response {
 
 async fn create(call: Call) -> Response {
     let (caller, key, request) = (call.caller()?, call.key, call.json::<EventFromProducts>()?);
-    let invited_only = crate::agents::wants_invited_only(&call)?;
+    let (invited_only, is_from_console) = (crate::agents::invited_only(&call)?, is_from_console(&call.request));
     let created = call.run(move |admin| async move {
         let (event, files) = admin.event_from_products(&caller, key, request).await?;
-        let event = assign_organiser(event, &caller)?;
-        let summary = admin.create_with_terms(&caller, event, files).await?;
-        if invited_only {
-            admin.restrict_new_event(summary.entry.event_id).await?;
-        }
-        Ok(summary)
+        let event = NewEvent { invited_only, is_from_console, ..assign_organiser(event, &caller)? };
+        admin.create_with_terms(&caller, event, files).await
     });
     Ok(match created.await? {
         Handled::Local(summary) => {

@@ -36,6 +36,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Halls", crate::revision::routes);
     table.add("Halls", crate::hall_move::routes);
     table.add("Catalogue", catalogue::routes);
+    table.add("Unsafe settings", crate::safety::routes);
     table.add("Catalogue", crate::profile::routes);
     table.add("Catalogue", crate::mail_server::routes);
     table.add("Catalogue", crate::checklist::routes);

@@ -81,7 +81,7 @@ async fn create(call: Call) -> Response {
 
 async fn copy_event(call: Call) -> Response {
     let (mut job, copy) = (Job::new(&call)?, call.json()?);
-    job.invited_only = crate::agents::wants_invited_only(&call)?;
+    job.invited_only = crate::agents::invited_only(&call)?;
     call.reply(|_| job.copy_event(copy)).await
 }
 
@@ -117,8 +117,8 @@ struct Job {
     /// The event in the path.
     event_id: u64,
     key: IdempotencyKey,
-    /// Whether a copy admits only invited partners, even if its source admits all. A series' dates follow their source.
-    invited_only: bool,
+    /// Whether a copy outside the series is to admit only invited partners, if the request says so.
+    invited_only: Option<bool>,
     deadline: Instant,
 }
 
@@ -130,7 +130,7 @@ impl Job {
             credentials: call.credentials(),
             event_id: call.event_id()?,
             key: call.key,
-            invited_only: false,
+            invited_only: None,
             deadline: Instant::now() + WORK_LIMIT,
         })
     }

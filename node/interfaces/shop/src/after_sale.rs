@@ -61,7 +61,10 @@ impl<'a> OrderChange<'a> {
     async fn open(cx: &'a Context) -> Result<OrderChange<'a>, Error> {
         let order = Order::open(cx).await?;
         let event_id = order.link.event_id;
-        Ok(OrderChange { cx, event_id, order, sale: offer::load_complete(cx, event_id).await?, error: None })
+        let sale = offer::load_complete(cx, event_id).await?;
+        // An exchange shows the seat map.
+        sale.admit(cx);
+        Ok(OrderChange { cx, event_id, order, sale, error: None })
     }
 
     /// Unwraps a result. If the buyer can fix the error, this stores the first one for the page and returns `None`.

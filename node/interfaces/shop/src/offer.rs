@@ -56,10 +56,25 @@ pub(crate) async fn on_day(cx: &Context, sale: Arc<Sale>, default: Option<Date>)
 /// Returns the offer of the event that the path names, unless it is hidden.
 pub(crate) async fn from_path(cx: &Context) -> Result<Arc<Sale>, Error> {
     let sale = load(cx, cx.id("event")?).await?;
-    if sale.is_hidden() {
+    if sale.is_hidden_from(cx) {
         return Err(Error::NotFound);
     }
     Ok(sale)
+}
+
+/// Answers as if a hidden event did not exist. Every route that names an event passes here, so none can forget it.
+pub(crate) async fn guard_hidden(cx: &Context, pattern: &str) -> Result<(), Error> {
+    // These paths carry a secret of their own, or answer for themselves.
+    const EXEMPT: [&str; 4] = ["/e/{event}/preview/", "/e/{event}/renew/", "^/pictures/", "/embed/"];
+    let Ok(event_id) = cx.id("event") else { return Ok(()) };
+    if EXEMPT.iter().any(|it| pattern.starts_with(it)) {
+        return Ok(());
+    }
+    match load(cx, event_id).await {
+        Ok(sale) if sale.is_hidden_from(cx) => Err(Error::NotFound),
+        // The handler meets any error too, and knows how to show it.
+        _ => Ok(()),
+    }
 }
 
 pub(crate) fn is_draft(event: &api::Event) -> bool {
@@ -153,10 +168,28 @@ impl Sale {
         self.offer.section_names.get(at)
     }
 
-    /// A draft is hidden until it goes on sale or has a waiting room. Then anyone with its link can open it.
-    pub(crate) fn is_hidden(&self) -> bool {
+    /// Returns whether the event is a draft that is not on sale yet, and has no waiting room.
+    pub(crate) fn is_preview(&self) -> bool {
         let event = &self.event;
         is_draft(event) && event.phase() == api::EventPhase::Announced && event.waiting_room.is_none()
+    }
+
+    /// Returns whether the event's pages need its private link. A draft that is not private needs none while it sells.
+    pub(crate) fn is_hidden(&self) -> bool {
+        let event = &self.event;
+        let is_closed = is_draft(event) && event.phase() == api::EventPhase::Closed;
+        self.is_preview() || is_closed || event.listing.as_ref().is_some_and(|it| it.is_private)
+    }
+
+    /// Lets the browser open the event's pages, if they are hidden.
+    pub(crate) fn admit(&self, cx: &Context) {
+        if self.is_hidden() {
+            crate::preview::admit(cx, self.event.event_id);
+        }
+    }
+
+    pub(crate) fn is_hidden_from(&self, cx: &Context) -> bool {
+        self.is_hidden() && !crate::preview::is_admitted(cx, self.event.event_id)
     }
 
     /// Returns whether the buyer has to wait or to be a member, because no code could unlock a ticket type either.

@@ -28,7 +28,7 @@ use crate::response::{HttpResponse, PublicResponse, Reply, Response};
 use crate::routes::{Kind, Route, Routes, split_language};
 use crate::shop::Shop;
 use crate::starting::StartupState;
-use crate::{address, assets, error_page, sign_in};
+use crate::{address, assets, error_page, preview, sign_in};
 
 const CACHE_BYTES: usize = 32 << 20;
 const BODY_BYTES_MAX: usize = 64 << 10;
@@ -174,6 +174,9 @@ impl Server {
             (_, Err(status)) => Ok(error_page::unreadable(&cx, status).boxed().await),
             (None, _) => nearest_page(&cx, self.0.routes).boxed().await,
             (Some(route), _) => match route.kind {
+                Kind::Public { .. } if preview::is_for_admitted_event(&cx) => {
+                    serve_private(&cx, route).boxed().await.map(|it| it.header("cache-control", "private, no-store"))
+                }
                 Kind::Public { ttl_s } => match self.serve_public(&cx, &head, route, ttl_s).boxed().await {
                     Ok(value) => return cached(&value).page.to_http(headers),
                     Err(error) => Err(error),
@@ -298,6 +301,7 @@ async fn serve_private(cx: &Context, route: &Route) -> Reply {
 }
 
 async fn run(route: &Route, cx: Context) -> Reply {
+    crate::offer::guard_hidden(&cx, route.pattern).boxed().await?;
     let reply = AssertUnwindSafe((route.handler)(cx)).catch_unwind().await;
     let reply = reply.unwrap_or_else(|_| Err(Error::Internal("the handler panicked".into())));
     if let Err(Error::Internal(cause)) = &reply {

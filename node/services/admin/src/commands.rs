@@ -170,7 +170,9 @@ impl Admin {
         }
         self.require_created(event_id).await?;
         self.check_room_is_open(event_id).await?;
-        self.command(event_id, key, Command::OpenSale).await
+        let applied = self.command(event_id, key, Command::OpenSale).await?;
+        Box::pin(self.publish_on_opening(event_id)).await?;
+        Ok(applied)
     }
 
     /// Replaces the sale's rules, except for its test mode.

@@ -3,6 +3,7 @@
 mod catalogue;
 pub(crate) mod checklist;
 mod create;
+mod defaults;
 mod describe;
 mod forecast;
 mod funding;
@@ -16,6 +17,7 @@ mod price_preview;
 mod prices;
 mod products;
 mod promo_codes;
+mod publication;
 mod reads;
 mod referrals;
 pub(crate) mod rehearsal;

@@ -29,6 +29,7 @@ mod records;
 mod refusals;
 mod replicas;
 pub mod safeguard;
+mod safety;
 mod season_parts;
 mod seats;
 pub mod shop;

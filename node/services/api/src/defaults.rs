@@ -3,5 +3,40 @@
 //! A setting that a request omits has the safe value here. Clients add no rule of their own. What is already stored
 //! keeps its value, and `admin::safety` lists it if it is unsafe.
 
+use onsale_prices::policy::RefundEnd;
+
+use crate::listing::{DraftAccess, Listing};
+
+const HOUR_MS: u64 = 3_600_000;
+
+/// How long an event lasts if nothing sets its end. A performance must not be sold on the morning after.
+pub const EVENT_DURATION_MS: u64 = 3 * HOUR_MS;
+
+/// A new event is not public until its sale opens.
+pub const NEW_EVENT_ACCESS: DraftAccess = DraftAccess::UntilOpening;
+
+/// An event that was made a draft opens only through its private link, even while it is on sale.
+pub const DRAFT_ACCESS: DraftAccess = DraftAccess::PrivateLink;
+
+/// Refunds end when the tickets can no longer be resold. Otherwise no-shows would refund themselves.
+pub const REFUNDS_UNTIL: RefundEnd = RefundEnd::Start;
+
 /// How long the waiting list reserves tickets for a party. A list that only notifies would favour the fastest.
-pub const WAITING_LIST_RESERVES_FOR: &str = "12 hours";
+pub const WAITING_LIST_RESERVE_MS: u64 = 12 * HOUR_MS;
+
+/// Returns who can open an event after a request has set its listing, or `None` if it is then published. `current` is
+/// the same before the request.
+pub fn draft_access(listing: &Listing, current: Option<DraftAccess>) -> Option<DraftAccess> {
+    match listing.draft {
+        None => listing.draft_access.or(current),
+        Some(false) => None,
+        // Links that were handed out keep working.
+        Some(true) => listing.draft_access.or(current.filter(|it| *it == DraftAccess::AnyLink)).or(Some(DRAFT_ACCESS)),
+    }
+}
+
+/// Returns whether a new event admits only invited partners, who take tickets on credit. An event without an organiser
+/// is the operator's own, and so admits the operator's partners.
+pub fn is_invited_only(organiser: &str) -> bool {
+    !organiser.is_empty()
+}

@@ -48,6 +48,7 @@ pub mod reports;
 pub mod requests;
 pub mod responses;
 pub mod revision;
+pub mod safety;
 pub mod section_status;
 pub mod series;
 pub mod setting;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_proto::channel::v1 as pb;
+use onsale_proto::log::v1 as log;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -18,8 +19,56 @@ pub struct Listing {
     /// Texts by BCP 47 language tag, such as en or zh-Hant.
     pub texts: BTreeMap<String, Text>,
     pub media: Vec<Medium>,
-    /// Hides the event from partners' searches. A draft can still be on sale.
-    pub draft: bool,
+    /// Hides the event from the public. A draft can still be on sale. If this is omitted, it stays as it is.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "bool", !skip_serializing_if, transform = remove_default)]
+    pub draft: Option<bool>,
+    /// Who can open a draft in the shop. With `draft`, this defaults to `private_link`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub draft_access: Option<DraftAccess>,
+}
+
+/// A response always has `draft`, and a request without it has no fixed value.
+fn remove_default(schema: &mut schemars::Schema) {
+    schema.remove("default");
+}
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum DraftAccess {
+    /// Those who have its private link, until opening the sale or enabling a waiting room publishes it.
+    UntilOpening,
+    /// Those who have its private link.
+    PrivateLink,
+    /// Anybody who knows its ID, once it is on sale or has a waiting room.
+    AnyLink,
+}
+
+impl From<DraftAccess> for log::DraftAccess {
+    fn from(access: DraftAccess) -> log::DraftAccess {
+        match access {
+            DraftAccess::UntilOpening => log::DraftAccess::UntilOpening,
+            DraftAccess::PrivateLink => log::DraftAccess::PrivateLink,
+            DraftAccess::AnyLink => log::DraftAccess::Unspecified,
+        }
+    }
+}
+
+impl DraftAccess {
+    /// Returns `None` for a published listing.
+    pub fn of(stored: &log::PutListing) -> Option<DraftAccess> {
+        stored.is_draft.then(|| match stored.draft_access() {
+            log::DraftAccess::UntilOpening => DraftAccess::UntilOpening,
+            log::DraftAccess::PrivateLink => DraftAccess::PrivateLink,
+            log::DraftAccess::Unspecified => DraftAccess::AnyLink,
+        })
+    }
+
+    /// Makes a stored listing a draft, or with `None` publishes it.
+    pub fn set(stored: &mut log::PutListing, access: Option<DraftAccess>) {
+        stored.is_draft = access.is_some();
+        stored.set_draft_access(access.map(Into::into).unwrap_or_default());
+    }
 }
 
 /// Plain text, never markup.
@@ -68,7 +117,8 @@ impl From<pb::Listing> for Listing {
             zone: listing.zone,
             texts: texts.collect(),
             media: media.collect(),
-            draft: listing.draft,
+            draft: Some(listing.draft),
+            draft_access: None,
         }
     }
 }

@@ -108,6 +108,9 @@ pub struct NewEvent {
     pub dedupe: bool,
     /// The focal point for ranking the best seats: a name in the plan, or coordinates such as `120,30`.
     pub stage: Option<String>,
+    /// Whether it admits only invited partners. `None` leaves that to the table of defaults.
+    pub invited_only: Option<bool>,
+    pub is_from_console: bool,
 }
 
 /// A partial update of an event's description. Fields that are `None` stay unchanged.

@@ -11,6 +11,7 @@ pub(crate) mod rewrite;
 mod tests;
 pub(crate) mod values;
 
+use onsale_prices::policy::{PolicyDefaults, RefundEnd};
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -31,6 +32,36 @@ pub struct Terms {
     pub sections: Vec<String>,
     /// The sales channel of the built-in shop.
     pub shop_channel: u16,
+    pub defaults: TermsDefaults,
+}
+
+/// What the omitted keys of the policy mean for this event.
+#[derive(Clone, Debug, Default, Serialize, JsonSchema)]
+pub struct TermsDefaults {
+    /// `returns.until`: start or end.
+    pub refunds_until: &'static str,
+    /// `waiting_list.reserve_for`. Null if the list only notifies.
+    pub reserve_for: Option<String>,
+    /// The same for a new event.
+    pub usual_reserve_for: String,
+}
+
+impl TermsDefaults {
+    /// Returns the value of `waiting_list.reserve_for` that a new event has.
+    pub fn usual_reserve_for() -> String {
+        format!("{} hours", crate::defaults::WAITING_LIST_RESERVE_MS / 3_600_000)
+    }
+
+    fn new(defaults: &PolicyDefaults) -> TermsDefaults {
+        TermsDefaults {
+            refunds_until: match defaults.refunds_until {
+                RefundEnd::Start => "start",
+                RefundEnd::End => "end",
+            },
+            reserve_for: defaults.waitlist_reserve_ms.map(|_| TermsDefaults::usual_reserve_for()),
+            usual_reserve_for: TermsDefaults::usual_reserve_for(),
+        }
+    }
 }
 
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]

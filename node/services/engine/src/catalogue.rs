@@ -246,7 +246,8 @@ pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
 }
 
 pub fn listing(stored: &PutListing) -> Listing {
-    let PutListing { sale_id: _, kind, city, zone, texts, media, is_draft } = stored.clone();
+    let PutListing { sale_id: _, kind, city, zone, texts, media, is_draft, draft_access: _ } = stored.clone();
+    let is_private = is_draft && stored.draft_access() != onsale_proto::log::v1::DraftAccess::Unspecified;
     let texts = texts.into_iter().map(|text| EventText {
         language: text.language,
         title: text.title,
@@ -260,5 +261,5 @@ pub fn listing(stored: &PutListing) -> Listing {
         caption: medium.caption,
         upload_id: medium.upload_id,
     });
-    Listing { kind, city, zone, texts: texts.collect(), media: media.collect(), draft: is_draft }
+    Listing { kind, city, zone, texts: texts.collect(), media: media.collect(), draft: is_draft, is_private }
 }

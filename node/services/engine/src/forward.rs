@@ -29,8 +29,9 @@ pub const MESSAGE_IDS_HEADER: &str = "x-onsale-message-ids";
 pub const CALLER_HEADER: &str = "x-onsale-for";
 
 /// The request headers that are forwarded.
-const REQUEST_HEADERS: [&str; 9] = [
+const REQUEST_HEADERS: [&str; 10] = [
     "onsale-sellers",
+    "x-onsale-console",
     MESSAGE_IDS_HEADER,
     "last-event-id",
     "authorization",

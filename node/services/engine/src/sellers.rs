@@ -17,17 +17,23 @@ pub struct SellerRule {
     map: Arc<Map>,
     /// The partners of venues' own box offices, whose keys handle all orders, each with its organiser.
     counters: BTreeSet<(u32, String)>,
+    /// The partners that have a key which is bound to an organiser, each with that organiser.
+    bound: BTreeSet<(u32, String)>,
 }
 
 impl SellerRule {
     pub fn new(map: Arc<Map>, now_ms: u64) -> SellerRule {
-        let counters = map.keys.values().filter_map(|key| {
-            let access = key.access.as_ref().filter(|it| it.all_orders == Some(true))?;
+        let (mut counters, mut bound) = (BTreeSet::new(), BTreeSet::new());
+        for (partner, access) in map.keys.values().filter_map(|key| Some((key.partner, key.access.as_ref()?))) {
             let is_valid = access.from_ms <= now_ms && (access.until_ms == 0 || now_ms < access.until_ms);
-            is_valid.then(|| (key.partner, access.organiser.clone()))
-        });
-        let counters = counters.collect();
-        SellerRule { map, counters }
+            if is_valid && access.all_orders == Some(true) {
+                counters.insert((partner, access.organiser.clone()));
+            }
+            if is_valid && !access.organiser.is_empty() {
+                bound.insert((partner, access.organiser.clone()));
+            }
+        }
+        SellerRule { map, counters, bound }
     }
 
     pub fn of(router: &dyn Router) -> SellerRule {
@@ -54,7 +60,16 @@ impl SellerRule {
         !sellers.restricted.contains(&event.sale_id)
             || self.is_built_in(partner)
             || is_invited()
+            || self.needs_no_invitation(event, partner)
             || self.counters.contains(&(partner, event.organiser.clone()))
+    }
+
+    /// Returns whether a partner is admitted because its key is bound to the event's organiser. A withdrawn invitation
+    /// ends that.
+    pub fn needs_no_invitation(&self, event: &SaleEntry, partner: u32) -> bool {
+        self.map.sellers.for_bound_keys.contains(&event.sale_id)
+            && self.bound.contains(&(partner, event.organiser.clone()))
+            && self.map.grants(event, partner).next().is_none()
     }
 
     /// Returns whether a partner is the shop or the staff's counter.

@@ -174,9 +174,12 @@ impl TestNode {
         (text("key_id"), text("key"))
     }
 
+    /// Creates an event that the partner may sell.
     pub fn add_event(&self, organiser: &str) -> u64 {
         let path = format!("/v1/events?name=Aida&test_mode=true&dedupe=true&organiser={organiser}");
-        self.post(&path, HALL)["event_id"].as_u64().unwrap()
+        let create = ApiCall::new(&self.local, "POST", &path).header("onsale-sellers", "all").body(HALL);
+        let created = create.send_to(&self.local.nodes()[0].http_address);
+        created.json()["event_id"].as_u64().unwrap_or_else(|| panic!("{}", created.text()))
     }
 
     pub fn put_on_sale(&self, event: u64) {

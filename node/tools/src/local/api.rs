@@ -184,7 +184,11 @@ impl Api {
         body.extend_from_slice(event.plan);
         body.push(b'}');
         let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
-        slow_api.call(Method::Post, "/v1/events", &body).context("cannot create the event")
+        let created: Event = slow_api.call(Method::Post, "/v1/events", &body).context("cannot create the event")?;
+        // The tools add their partners later, and all of them sell.
+        let sellers = format!("/v1/events/{}/sellers", created.event_id);
+        self.call_raw(Method::Put, &sellers, br#"{"invited_only":false}"#).context("cannot admit the partners")?;
+        Ok(created)
     }
 
     /// Sets an event's price list, given as TOML.

@@ -7,7 +7,7 @@ use crate::features::Feature;
 use crate::hold::Hold;
 use crate::plan::SectionStatus;
 use crate::sale::Sale;
-use crate::schedule::DEFAULT_DURATION_MS;
+use crate::schedule::DAY_MS;
 use crate::venue::SectionPlan;
 
 impl Sale {
@@ -53,7 +53,7 @@ impl Sale {
         match self.after_sale.timetable.gates_close_ms() {
             // Entry has already ended, and the sale reports that with the more specific `EntryEnded`.
             Some(close_ms) if close_ms <= now_ms => return false,
-            Some(close_ms) if close_ms.saturating_add(DEFAULT_DURATION_MS) < starts_ms => {
+            Some(close_ms) if close_ms.saturating_add(DAY_MS) < starts_ms => {
                 return true;
             }
             _ => {}
@@ -81,7 +81,7 @@ impl Sale {
         let entry = &self.policy().entry;
         let schedule = self.after_sale_header().schedule;
         let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
-        let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DEFAULT_DURATION_MS));
+        let ends_ms = ends_ms.unwrap_or(starts_ms.saturating_add(DAY_MS));
         let rule_ends = entry.rules.iter().map(|rule| rule.until_ms);
         let until_ms = rule_ends.fold(ends_ms, u64::max);
         // An `until_ms` of 0 means that the rule has no end. Admitting from time 0 means admitting at any time.

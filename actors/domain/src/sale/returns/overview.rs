@@ -143,7 +143,7 @@ impl Sale {
 
     /// Works like `tier_ends_ms` for a ticket that does not exist yet.
     fn unsold_tier_ends_ms(&self, tier: &RefundTier, section: u16, entry_ends_ms: Option<u64>) -> u64 {
-        if *tier == RefundTier::UNTIL_END {
+        if self.lasts_until_end(tier, section) {
             entry_ends_ms.or(self.event_ends_ms()).unwrap_or(u64::MAX)
         } else {
             self.section_starts_ms(section).saturating_sub(tier.before_ms)

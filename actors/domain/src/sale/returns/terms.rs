@@ -227,7 +227,7 @@ impl Sale {
         let notice_ms = self.notice_ms(ticket);
         if !self.has(Feature::TicketRefundDeadlines) {
             self.policy().starts_at_ms.saturating_sub(tier.before_ms)
-        } else if *tier == RefundTier::UNTIL_END {
+        } else if self.lasts_until_end(tier, ticket.place.section) {
             self.ticket_ends_ms(ticket).unwrap_or(u64::MAX)
         } else if notice_ms.is_some_and(|notice_ms| notice_ms <= tier.before_ms) {
             // The tier had already ended when the ticket moved to a later time slot, and the move must not revive it.
@@ -235,6 +235,12 @@ impl Sale {
         } else {
             self.ticket_starts_ms(ticket).saturating_sub(tier.before_ms)
         }
+    }
+
+    /// Returns whether a tier applies for as long as a section's tickets are valid. Without a date, there is no start
+    /// to count back from.
+    pub(super) fn lasts_until_end(&self, tier: &RefundTier, section: u16) -> bool {
+        *tier == RefundTier::UNTIL_END || self.has(Feature::SafeDefaults) && self.section_starts_ms(section) == 0
     }
 
     /// Rounds an amount down to a multiple of the price list's step, unless the list itself has amounts that are not

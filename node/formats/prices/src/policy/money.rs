@@ -6,12 +6,12 @@ use onsale_domain::ids::PartnerId;
 use onsale_domain::policy::{ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
 use onsale_domain::price::WHOLE_PPM;
 
-use super::Parser;
+use super::{Parser, RefundEnd};
 use crate::fields::{Fields, Value};
 
 /// Returns whether `[returns]` only lists exceptions, and so keeps the default refund terms.
 pub(super) fn keeps_default_terms(fields: &mut Fields<'_, '_>) -> bool {
-    let exceptions = ["booking_fees_too", "never"].into_iter().filter_map(|key| fields.get(key)).count();
+    let exceptions = ["until", "booking_fees_too", "never"].into_iter().filter_map(|key| fields.get(key)).count();
     exceptions > 0 && exceptions == fields.entries().len()
 }
 
@@ -23,7 +23,13 @@ impl Parser<'_> {
         if pairs.any(|pair| pair[0].before_ms == pair[1].before_ms) {
             self.error(fields.span(), onsale_units::message!("terms.tiers"));
         }
-        let default = keeps_default_terms(fields).then_some(RefundTier::UNTIL_END);
+        let until = self.choice(fields.get("until"), &[("start", RefundEnd::Start), ("end", RefundEnd::End)]);
+        let default = keeps_default_terms(fields).then(|| until.unwrap_or(self.cx.defaults.refunds_until).tier());
+        if until.is_some() && default.is_none() {
+            self.error(fields.span(), "`until` cannot be combined with `refund_tiers` or `exchange`. Remove it");
+        } else if until == Some(RefundEnd::Start) && self.cx.starts_at_ms == 0 {
+            self.error(fields.span(), "refunds cannot end at the start: set the event's start time first");
+        }
         tiers.extend(default);
         let with_fees = fields.get("booking_fees_too").and_then(|value| self.reader.flag(value));
         Some(ReturnPolicy {

@@ -16,6 +16,18 @@ impl Parser<'_> {
         }
     }
 
+    /// Reads `[waiting_list]`. The inner value is `None` for a list that only notifies.
+    fn waitlist_reserve_ms(&mut self, fields: &mut Fields<'_, '_>) -> Option<Option<u64>> {
+        if !self.flag(fields.get("notify_only")) {
+            let max_ms = onsale_domain::waitlist::RESERVE_MS_MAX;
+            return self.duration_up_to(fields, "reserve_for", max_ms, "7 days").map(Some);
+        }
+        if let Some(value) = fields.get("reserve_for") {
+            self.error(value.span(), "a list that only notifies reserves nothing. Remove `notify_only` or this key");
+        }
+        Some(None)
+    }
+
     pub(super) fn options(&mut self, fields: &mut Fields<'_, '_>) -> EventOptions {
         EventOptions {
             questions: self.questions(fields.get("question")),
@@ -25,10 +37,9 @@ impl Parser<'_> {
                 let max_ms = onsale_domain::organiser::mailings::REMINDER_MS_MAX;
                 parser.duration_up_to(fields, "before", max_ms, "30 days")
             }),
-            waitlist_reserve_ms: self.table(fields.get("waiting_list"), |parser, fields| {
-                let max_ms = onsale_domain::waitlist::RESERVE_MS_MAX;
-                parser.duration_up_to(fields, "reserve_for", max_ms, "7 days")
-            }),
+            waitlist_reserve_ms: self
+                .table(fields.get("waiting_list"), Self::waitlist_reserve_ms)
+                .unwrap_or(self.cx.defaults.waitlist_reserve_ms),
         }
     }
 }

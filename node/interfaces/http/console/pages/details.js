@@ -224,12 +224,9 @@ function listingCard(page) {
           video: false,
         });
       }
-      await send(
-        "PUT",
-        `${path}/listing`,
-        { kind, city, zone: formData.zone, texts, media, draft: !formData.published },
-        key,
-      );
+      // An unchanged box leaves a new event to be published when its sale opens.
+      const draft = !formData.published === listing.draft ? undefined : !formData.published;
+      await send("PUT", `${path}/listing`, { kind, city, zone: formData.zone, texts, media, draft }, key);
       if (!Object.keys(changes).length) return;
       const { warnings } = await send(
         "PATCH",

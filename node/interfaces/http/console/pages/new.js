@@ -79,9 +79,7 @@ async function create(sold, given, [first, ...others], key) {
     key,
     sold.opens?.(event) ?? (others.length ? `#/series/${event.event_id}/checklist` : "/checklist"),
     async (path, nextKey) => {
-      await send("PUT", `${path}/listing`, { kind: given.kind, zone: given.zone, draft: true }, nextKey());
-      const policy = { base: "", values: { waiting_list: { reserve_for: "12 hours" } } };
-      await send("PATCH", `${path}/terms`, { policy }, nextKey());
+      await send("PUT", `${path}/listing`, { kind: given.kind, zone: given.zone }, nextKey());
       if (others.length) await addDates(event, others);
       await sold.finish?.(event, nextKey, given);
     },

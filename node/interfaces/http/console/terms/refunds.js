@@ -32,15 +32,21 @@ function nextTier({ before = "", percent = "100" }) {
   };
 }
 
+/** The modes that refund in full, which are the values of `until`. */
+const FULL = ["start", "end"];
+
 /**
- * Returns when refunds are allowed: by "tiers", "always" or "none". A missing table, or one with only `never` and
- * `booking_fees_too`, always refunds in full. Any other table without tiers, even an empty one, allows no refund.
- * @param {import("./draft.js").Row} [returns]
+ * Returns when refunds are allowed: until the "start" or the "end", by "tiers", or "none". A missing table, or one with
+ * only `until`, `never` and `booking_fees_too`, refunds in full. Any other table without tiers allows no refund.
+ * @param {Draft} draft
+ * @returns {string}
  */
-function modeOf(returns) {
+function modeOf(draft) {
+  const returns = draft.get(RETURNS);
   if (returns?.refund_tiers?.length) return "tiers";
   const keys = Object.keys(returns ?? { never: [] });
-  return keys.length && keys.every((key) => ["never", "booking_fees_too"].includes(key)) ? "always" : "none";
+  const isFull = keys.length && keys.every((key) => ["until", "never", "booking_fees_too"].includes(key));
+  return isFull ? (returns?.until ?? draft.saved.defaults.refunds_until) : "none";
 }
 
 /**
@@ -49,17 +55,21 @@ function modeOf(returns) {
  * @param {string} mode
  */
 function setMode(draft, mode) {
-  const hadExchanges = modeOf(draft.values.policy.returns) === "always";
+  const before = modeOf(draft);
+  if (before === mode) return;
   const returns = (draft.values.policy.returns ??= {});
+  delete returns.until;
+  if (FULL.includes(mode)) {
+    delete returns.refund_tiers;
+    delete returns.exchange;
+    if (mode !== draft.saved.defaults.refunds_until) returns.until = mode;
+    if (!Object.keys(returns).length) draft.set(RETURNS, null);
+    return;
+  }
   // Limiting refunds must not stop upgrades to a pass.
-  if (hadExchanges && mode !== "always" && draft.values.policy.pass) returns.exchange = { before: "0 hours" };
-  if (modeOf(returns) === mode) return;
+  if (FULL.includes(before) && draft.values.policy.pass) returns.exchange = { before: "0 hours" };
   returns.refund_tiers = mode === "tiers" ? structuredClone(draft.initial.policy.returns?.refund_tiers ?? []) : [];
   if (mode === "tiers" && !returns.refund_tiers.length) returns.refund_tiers.push({ before: "7 days", percent: "100" });
-  if (mode !== "always") return;
-  delete returns.refund_tiers;
-  delete returns.exchange;
-  if (!Object.keys(returns).length) draft.set(RETURNS, null);
 }
 
 /**
@@ -79,14 +89,14 @@ const tierFields = (fields, label) =>
 export function refundsForm(draft) {
   const fields = new Fields(draft, RETURNS);
   const tiers = draft.rows(TIERS);
-  let mode = modeOf(draft.get(RETURNS));
+  let mode = modeOf(draft);
   const modes = choices(
     t("terms.refunds.mode"),
     "mode",
-    ["always", "tiers", "none"].map((value) => ({
+    ["start", "tiers", "none", "end"].map((value) => ({
       value,
-      label: t(`terms.refunds.${value}`),
-      hint: t(`terms.refunds.${value}.hint`),
+      label: t(`terms.refunds.${value === "end" ? "always" : value}`),
+      hint: t(`terms.refunds.${value === "end" ? "always" : value}.hint`),
     })),
     mode,
   );
@@ -105,9 +115,13 @@ export function refundsForm(draft) {
     draft.redraw();
   };
   const policy = new Fields(draft, ["policy"]);
+  const { defaults } = draft.saved;
+  const waitingList = policy.get("waiting_list");
+  const reserves = waitingList ? !waitingList.notify_only : Boolean(defaults.reserve_for);
+  const isFull = FULL.includes(mode);
   /** @param {boolean} isOn */
   const reserve = (isOn) => {
-    policy.set("waiting_list", isOn ? { reserve_for: "12 hours" } : null);
+    policy.set("waiting_list", isOn ? { reserve_for: defaults.usual_reserve_for } : { notify_only: true });
     draft.redraw();
   };
   const transfers = ["gift", "none", "face value", "free"].map((option) => [option, t(`terms.transfer.${option}`)]);
@@ -127,12 +141,12 @@ export function refundsForm(draft) {
             bar(addButton(draft, TIERS, t("terms.tier.add"), () => nextTier(tiers[tiers.length - 1]))),
           ),
       ),
-      mode !== "none" && fields.check("booking_fees_too", {}, mode === "always"),
+      mode !== "none" && fields.check("booking_fees_too", {}, isFull),
       fields.types("never"),
     ),
     panel(
-      { title: t("terms.exchanges"), icon: "repeat", hint: mode === "always" && t("terms.exchanges.always") },
-      mode !== "always" && fields.check("exchange", { value: Boolean(fields.get("exchange")), set: allowExchanges }),
+      { title: t("terms.exchanges"), icon: "repeat", hint: isFull && t("terms.exchanges.always") },
+      !isFull && fields.check("exchange", { value: Boolean(fields.get("exchange")), set: allowExchanges }),
       fields.get("exchange") &&
         h(
           "div",
@@ -143,8 +157,11 @@ export function refundsForm(draft) {
     ),
     panel(
       { title: t("waitlist.title"), icon: "users", hint: t("waitlist.hint") },
-      policy.check("waiting_list", { value: Boolean(policy.get("waiting_list")), set: reserve }),
-      policy.get("waiting_list") && new Fields(draft, ["policy", "waiting_list"]).duration("reserve_for"),
+      policy.check("waiting_list", { value: reserves, set: reserve }),
+      reserves &&
+        new Fields(draft, ["policy", "waiting_list"]).duration("reserve_for", {
+          value: waitingList?.reserve_for ?? defaults.reserve_for,
+        }),
     ),
   );
 }

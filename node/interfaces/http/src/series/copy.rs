@@ -148,8 +148,15 @@ impl Job {
         let (admin, next_key) = (&self.app.admin, step_keys(key));
         let (prices_key, policy_key, mut notes) = (next_key(), next_key(), Vec::new());
         admin.copy_settings(source, event_id, next_key).await?;
-        if self.invited_only || admin.map().sellers.restricted.contains(&self.event_id) {
-            admin.restrict_new_event(event_id).await?;
+        let [source_is_restricted, is_restricted] =
+            [self.event_id, event_id].map(|id| admin.map().sellers.restricted.contains(&id));
+        // The dates of a series are sold by the same partners. Any other copy has the default, or a stricter source's.
+        let is_date = admin.map().series_of(event_id).is_some();
+        let invited_only = self.invited_only.unwrap_or(source_is_restricted || is_restricted && !is_date);
+        if self.invited_only == Some(false) {
+            admin.restrict_sellers(event_id, false, false).await?;
+        } else if invited_only != is_restricted {
+            admin.restrict_new_event(event_id, invited_only).await?;
         }
         let [prices, policy] = admin.files_for_copy(source, event_id, fixed_sale_dates).await?;
         for (route, key, file) in [("prices", prices_key, prices), ("policy", policy_key, policy)] {
@@ -169,6 +176,7 @@ impl Job {
                 }
             };
         }
+        admin.copy_listing(source, event_id).await?;
         // Set the sale's opening time last, because the sale may open at once. A fixed date is not shifted.
         let to_ms = if fixed_sale_dates { source.starts_at_ms } else { start_ms };
         let sale_opens_at = shifted(source, source.summary.entry.sale_opens_at.as_deref(), to_ms);

@@ -148,6 +148,7 @@ pub(crate) async fn confirm_date(cx: Context) -> Reply {
         result => result,
     };
     let sale = offer::load_complete(&cx, link.event_id).await?;
+    sale.admit(&cx);
     if cx.is_post() {
         let purchase = Purchase { link, old: Some(change.order.link), is_reserved: true };
         let (deal, mut contact) = (Deal::OtherDate(choice.tickets(&change)), change.order.contact.clone());

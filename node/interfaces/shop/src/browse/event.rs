@@ -23,11 +23,12 @@ pub async fn preview(cx: Context) -> Reply {
     if !sale.is_hidden() {
         return cx.redirect(format!("/e/{}", sale.event.event_id));
     }
+    sale.admit(&cx);
     show(cx, sale).await
 }
 
 async fn show(cx: Context, sale: Arc<Sale>) -> Reply {
-    let is_preview = sale.is_hidden();
+    let is_preview = sale.is_preview();
     let event = &sale.event;
     let status = Status::from_event(event);
     let is_over = status.is_over();

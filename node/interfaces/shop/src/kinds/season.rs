@@ -27,7 +27,7 @@ pub async fn page(cx: Context) -> Reply {
         Err(path) => return Ok(Response::redirect(&path)),
     };
     // A season is not on sale until all its dates are published.
-    if dates.0.iter().any(|date| date.is_hidden()) {
+    if dates.0.iter().any(|date| date.is_hidden_from(&cx)) {
         (picker.sale, picker.is_open) = (sale, false);
         return picker.show(html! {}, cx.t("kinds.season_link"), None, html! {}).await;
     }

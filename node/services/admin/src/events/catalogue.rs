@@ -1,8 +1,9 @@
 //! The catalogue for staff: searches that include drafts, listings, and the plan from which an event is copied.
 
-use onsale_api::listing::Listing;
+use onsale_api::listing::{DraftAccess, Listing};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
+use onsale_api::requests;
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
@@ -38,14 +39,39 @@ impl Admin {
         let map = self.map();
         let stored = map.listings.get(&event_id);
         let mut listing = stored.map(|stored| Listing::from(catalogue::listing(&stored.0))).unwrap_or_default();
+        listing.draft_access = self.draft_access(event_id);
+        listing.draft = Some(listing.draft_access.is_some());
         if zone.is_some() || stored.is_some() {
             listing.zone = zone.unwrap_or_default().name().to_owned();
         }
         Ok(listing)
     }
 
-    pub async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
+    /// Returns who can open an event that is a draft, or `None` if it is published.
+    pub(crate) fn draft_access(&self, event_id: u64) -> Option<DraftAccess> {
+        DraftAccess::of(&self.map().listings.get(&event_id)?.0)
+    }
+
+    pub async fn set_listing(&self, event_id: u64, listing: Listing) -> Answer<Listing> {
+        if listing.draft_access.is_some_and(|it| it != DraftAccess::AnyLink) {
+            self.require_level(onsale_cluster::level::SAFE_DEFAULTS)?;
+        }
+        if listing.draft.is_none() {
+            // The event stays as it is, so a recent publication must be seen.
+            self.await_latest_map().await?;
+        }
+        let (organiser, current) = (self.event_entry(event_id)?.organiser, self.draft_access(event_id));
+        let put = requests::listing(event_id, listing, current)?;
+        let is_unsafe = current != Some(DraftAccess::AnyLink) && DraftAccess::of(&put) == Some(DraftAccess::AnyLink);
+        let choices = Vec::from_iter(is_unsafe.then_some("anybody with its ID may open the draft"));
+        self.choose_unsafely(&organiser, &choices, Box::pin(self.put_listing(put))).await
+    }
+
+    pub(crate) async fn put_listing(&self, mut put: PutListing) -> Answer<Listing> {
         let entry = self.event_entry(put.sale_id)?;
+        if put.is_draft && !self.has_safe_defaults() {
+            DraftAccess::set(&mut put, Some(DraftAccess::AnyLink));
+        }
         self.check_pictures(&put, &entry.organiser)?;
         // `read_listing` fills in the event's effective time zone. If the client just sends that back, it has not
         // chosen one. Then keep the listing's stored zone, unless that is UTC or the event's details have their own.

@@ -10,6 +10,8 @@ use onsale_engine::profile::Profile;
 use crate::Admin;
 
 const PREVIEW_LIFETIME_MS: u64 = 7 * 86_400_000;
+/// The link of a private sale is sent to its buyers.
+const PRIVATE_LINK_LIFETIME_MS: u64 = 366 * 86_400_000;
 
 /// The settings from which the node builds links to its shop.
 pub struct ShopLinks {
@@ -38,7 +40,7 @@ impl Admin {
         let dispatcher = self.dispatcher();
         let mut checklist = Checklist {
             test_mode: entry.test_mode,
-            has_refund_rule: policy.returns.is_some(),
+            has_refund_rule: onsale_prices::policy::has_key(&policy.source, &["returns"]),
             has_mail_server: self.sends_email(&entry.organiser),
             sends_email: has_destination && dispatcher.sends_email(&entry.organiser, &policy.destinations),
             missing_legal: missing_legal(&Profile::listed(&self.map(), &entry.organiser)),
@@ -93,7 +95,9 @@ impl Admin {
             Some(secret) => secret.clone(),
             None => crate::shop::secret(self.shop_master().await.ok()?.as_ref()).into_bytes(),
         };
-        Some((shop.preview_path)(secret, event_id, self.now_ms() + PREVIEW_LIFETIME_MS))
+        let is_private = self.draft_access(event_id) == Some(onsale_api::listing::DraftAccess::PrivateLink);
+        let lifetime_ms = if is_private { PRIVATE_LINK_LIFETIME_MS } else { PREVIEW_LIFETIME_MS };
+        Some((shop.preview_path)(secret, event_id, self.now_ms() + lifetime_ms))
     }
 }
 

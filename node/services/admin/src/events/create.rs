@@ -1,14 +1,15 @@
 //! Creates events.
 //!
-//! The request is validated first. Then the sale is reserved in the cluster map and created in its group, the seats
-//! that the plan keeps off sale are blocked, and the map entry is marked as opened. Only then can it go on sale. Every
-//! step is idempotent, so a retry with the same key completes an interrupted creation.
+//! The request is validated first. Then the sale is reserved in the cluster map, hidden, and created in its group. It
+//! gets its defaults, the seats that the plan keeps off sale are blocked, and the map entry is marked as opened. Only
+//! then can it go on sale. Every step is idempotent, so a retry with the same key completes an interrupted creation.
 
 mod blueprint;
 
 use std::time::Duration;
 
 use onsale_actors::sale::FreezeState;
+use onsale_api::defaults;
 use onsale_api::operation::{Answer, NewEvent};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::RECORD_SEATS_MAX;
@@ -38,8 +39,12 @@ const ELECTION_WAIT: Duration = Duration::from_secs(3);
 const ELECTION_POLL: Duration = Duration::from_millis(50);
 
 impl Admin {
-    pub async fn create(&self, event: NewEvent) -> Answer<responses::EventSummary> {
+    pub async fn create(&self, mut event: NewEvent) -> Answer<responses::EventSummary> {
         let sale_id = sale_id(event.key);
+        if event.invited_only == Some(false) {
+            self.require_owner()?;
+        }
+        event.details.default_duration_ms = self.has_safe_defaults().then_some(defaults::EVENT_DURATION_MS);
         let blueprint = self.build_blueprint(&event).await?;
         let bytes_max = self.parts.cluster.entry_bytes_max();
         if blueprint.entry_bytes > bytes_max {
@@ -57,6 +62,7 @@ impl Admin {
         let sales = &self.router().sales;
         // A sale past this state may have moved to another group, and must not be created again.
         if entry.state == SaleState::Reserved {
+            Box::pin(self.hide_new_event(sale_id, &event)).await?;
             sales
                 .create(
                     replica.as_ref(),
@@ -78,6 +84,7 @@ impl Admin {
             return Err(key_reused(sale_id, difference).into());
         }
         if entry.state == SaleState::Reserved {
+            Box::pin(self.store_defaults(sale_id, &event)).await?;
             self.finish_creation(sale_id, event.key, &blueprint.blocked).await?;
         }
         Ok(responses::EventSummary {
@@ -197,6 +204,7 @@ impl Admin {
         details.offset.clone_from(&stored.offset);
         details.past.clone_from(&stored.past);
         (details.open_ended, details.version) = (stored.open_ended, stored.version);
+        details.default_duration_ms = stored.default_duration_ms;
         if entry.to_reserve_change() != wanted.to_reserve_change() {
             let difference = "with a different name, venue, organiser, time or mode";
             return Err(key_reused(sale_id, difference).into());

@@ -77,9 +77,12 @@ impl Admin {
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
         let (policy, options, warnings) = compiled.await?;
-        let options = Arc::new(options);
-        let command = Service::SetPolicyWithOptions { policy, options };
-        let mut applied = self.run_service(event_id, key, command).await?;
+        let organiser = self.event_entry(event_id)?.organiser;
+        let before = self.read(&replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
+        let choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
+        let command = Service::SetPolicyWithOptions { policy, options: Arc::new(options) };
+        let set = Box::pin(self.run_service(event_id, key, command));
+        let mut applied = self.choose_unsafely(&organiser, &choices, set).await?;
         // A further IBAN may have another holder than the first, so its money must be kept apart from the start.
         let has_iban = self.read(&replica, |sale, _| {
             let mut holdings = sale.extensions().holders.records.iter();
@@ -103,8 +106,10 @@ impl Admin {
     ) -> Answer<(Arc<Policy>, EventOptions, Vec<Message>)> {
         let event_id = replica.id().0;
         let event = self.event_entry(event_id)?;
-        let before = self.read(replica, |sale, _| Arc::clone(sale.policy())).await?;
-        let names = self.policy_names(&event, map, list, &before);
+        let (before, options) =
+            self.read(replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
+        let defaults = self.kept_defaults(&event.organiser, &before, &options);
+        let names = PolicyContext { defaults, ..self.policy_names(&event, map, list, &before) };
         let starts = onsale_plan::slots::starts(map);
         let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
@@ -120,13 +125,11 @@ impl Admin {
         // `is_silent` turns off the default email, which the oldest events lack.
         let has_default = self.read(replica, |sale, _| !sale.after_sale_header().default_email.is_empty()).await?;
         policy.is_silent &= has_default;
-        let no_email = self.default_email_warning(&event.organiser, &policy.destinations);
         let policy = Arc::new(policy);
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_policy(&policy)?;
         }
         let warnings = warnings.iter().map(|warning| Message::quoting(format!("policy, {warning}"), warning.ids()));
-        let warnings = warnings.chain(no_email.filter(|_| has_default));
         Ok((policy, options, warnings.chain(qr_iban).collect()))
     }
 
@@ -163,6 +166,7 @@ impl Admin {
                 .chain(mail_server.map(|_| STORED_SERVER.to_owned()))
                 .collect(),
             starts_at_ms: u64::try_from(event.starts_at_ms).unwrap_or(0),
+            defaults: self.policy_defaults(&event.organiser),
         };
         // Keep accepting the discount rules that the platform pays for, even if they have left the price list, because
         // an organiser may not remove them from the policy.

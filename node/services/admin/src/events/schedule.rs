@@ -34,6 +34,7 @@ pub(crate) fn schedule_of(entry: &SaleEntry) -> Schedule {
         sale_closes_at_ms: time(entry.details.sale_closes_at_ms),
         moves: last_move.map_or(0, |last| last.number),
         refund_until_ms: last_move.map_or(0, |last| last.refund_until_ms),
+        default_duration_ms: entry.details.default_duration_ms,
     }
 }
 

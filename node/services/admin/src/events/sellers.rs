@@ -60,18 +60,21 @@ impl Admin {
     }
 
     pub async fn restrict_sellers(&self, event_id: u64, is_series: bool, is_restricted: bool) -> Answer<()> {
-        if !is_restricted {
-            self.require_owner()?;
-        }
         let organiser = self.event_entry(event_id)?.organiser;
         let event_ids = self.dates_in_scope(event_id, &organiser, is_series);
-        self.change_sellers(&organiser, 0, Action::Restrict(RestrictEvents { event_ids, is_restricted })).await
+        let change = self.change_sellers(&organiser, 0, Action::Restrict(RestrictEvents { event_ids, is_restricted }));
+        if is_restricted {
+            return change.await;
+        }
+        self.require_owner()?;
+        self.choose_unsafely(&organiser, &["all partners may sell"], Box::pin(change)).await
     }
 
-    /// Admits only invited partners to a new event.
-    pub async fn restrict_new_event(&self, event_id: u64) -> Answer<()> {
-        // The creation has its own audit record.
-        onsale_cluster::author::scope(None, Box::pin(self.restrict_sellers(event_id, false, true))).await
+    /// Decides who sells a new event, as its default or its source does. The creation has its own audit record.
+    pub async fn restrict_new_event(&self, event_id: u64, is_restricted: bool) -> Answer<()> {
+        let organiser = self.event_entry(event_id)?.organiser;
+        let action = Action::Restrict(RestrictEvents { event_ids: vec![event_id], is_restricted });
+        onsale_cluster::author::scope(None, Box::pin(self.change_sellers(&organiser, 0, action))).await
     }
 
     /// The invitation comes last, so that the partner never sells without its allotment and commission.
@@ -108,8 +111,11 @@ impl Admin {
         let dates = self.dates_in_scope(event_id, &organiser, is_series);
         let mut scopes = Vec::from_iter(dates.into_iter().map(|date| (date, false)));
         scopes.push((event_id, true));
+        // A partner whose key is bound to the organiser may sell without an invitation, and is stopped in the same way.
+        let rule = SellerRule::new(self.map(), self.now_ms());
         for (date, is_series) in scopes {
-            if self.is_invited(date, partner, is_series)? {
+            let is_bound = !is_series && rule.needs_no_invitation(&self.event_entry(date)?, partner);
+            if is_bound || self.is_invited(date, partner, is_series)? {
                 let grant = AgentGrant { is_withdrawn: true, ..self.grant_for(date, is_series) };
                 self.change_sellers(&organiser, partner, Action::Grant(grant)).await?;
             }

@@ -13,6 +13,7 @@ mod worker;
 
 use std::sync::Arc;
 
+use onsale_api::listing::{DraftAccess, Listing};
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::EventEntry;
@@ -165,7 +166,11 @@ impl Admin {
             let read = move |sale: &Sale, now_ms| transition(sale, now_ms, state);
             match self.query(event_id, read).await? {
                 Ok(Some(command)) => {
+                    let opens = matches!(command, Command::OpenSale);
                     self.command(event_id, key, command).await?;
+                    if opens {
+                        Box::pin(self.publish_on_opening(event_id)).await?;
+                    }
                     is_changed = true;
                 }
                 Ok(None) => {}
@@ -236,12 +241,15 @@ impl Admin {
 
     /// Returns whether the listing changed.
     async fn publish(&self, sale_id: u64, published: bool) -> Answer<bool> {
-        let listing = self.performance(sale_id)?.listing.unwrap_or_default();
-        let is_published = !listing.is_draft;
-        if is_published == published {
+        let stored = self.performance(sale_id)?.listing.unwrap_or_default();
+        let current = DraftAccess::of(&stored);
+        let access =
+            onsale_api::defaults::draft_access(&Listing { draft: Some(!published), ..Listing::default() }, current);
+        if access == current {
             return Ok(false);
         }
-        let put = PutListing { sale_id, is_draft: !published, zone: String::new(), ..PutListing::clone(&listing) };
+        let mut put = PutListing { sale_id, zone: String::new(), ..PutListing::clone(&stored) };
+        DraftAccess::set(&mut put, access);
         self.put_listing(put).await?;
         Ok(true)
     }

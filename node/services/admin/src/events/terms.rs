@@ -88,14 +88,17 @@ impl Admin {
             let targets = Vec::from_iter(sale.added_codes().0.keys().cloned());
             let policy = Arc::clone(sale.policy());
             let status = sale.after_sale_header().status;
-            (sale.price_list(), policy, targets, status)
+            (sale.price_list(), policy, sale.options().clone(), targets, status)
         });
-        let (prices, policy, code_targets, status) = read.await?;
+        let (prices, policy, options, code_targets, status) = read.await?;
         let map = self.seat_names(&replica).await?;
         let event = self.event_entry(event_id)?;
         Ok(Saved {
             prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
-            known: self.policy_names(&event, &map, None, &policy),
+            known: onsale_prices::policy::PolicyContext {
+                defaults: self.kept_defaults(&event.organiser, &policy, &options),
+                ..self.policy_names(&event, &map, None, &policy)
+            },
             policy: onsale_api::stored_policy::convert(&policy),
             map,
             zone: self.zone(event_id),

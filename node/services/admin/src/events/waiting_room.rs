@@ -63,7 +63,9 @@ impl Admin {
             lanes: room.lanes,
         };
         let open = Command::OpenRoom(Box::new(plan));
-        explain_room(self.command(event_id, key, open).await, error)
+        let applied = explain_room(self.command(event_id, key, open).await, error)?;
+        Box::pin(self.publish_on_opening(event_id)).await?;
+        Ok(applied)
     }
 
     /// Opens a waiting room, and then turns on its high-demand mode.

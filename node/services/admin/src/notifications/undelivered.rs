@@ -15,7 +15,6 @@ use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
 use onsale_post::PayloadKind;
-use onsale_units::Message;
 
 use super::dispatcher::NO_SERVER;
 use crate::Admin;
@@ -55,17 +54,6 @@ impl Admin {
             self.set_default_email(event_id, destination).await?;
         }
         Ok(())
-    }
-
-    /// Returns a warning if a list of destinations leaves out the email that the event would send without it.
-    pub(crate) fn default_email_warning(&self, organiser: &str, listed: &[String]) -> Option<Message> {
-        let dispatcher = self.dispatcher();
-        let default = dispatcher.default_email(organiser, NO_SERVER);
-        let has_email = listed.iter().any(|name| dispatcher.kind(name) == Some(PayloadKind::Email));
-        (default != NO_SERVER && !listed.is_empty() && !has_email).then(|| {
-            format!("`notifications` lists no email destination, so buyers get no email. To send it, add {default:?}")
-                .into()
-        })
     }
 
     /// Reports each destination's progress, and lists the undelivered messages.

@@ -1,14 +1,14 @@
 //! The query for searching the event catalogue, and the validation of an event's public listing.
 
 use onsale_proto::channel::v1::{EventOrder, SearchEventsRequest};
-use onsale_proto::log::v1::{ListedMedium, ListedName, ListedText, PutListing};
+use onsale_proto::log::v1::{self as log, ListedMedium, ListedName, ListedText, PutListing};
 use onsale_units::message;
 use prost::Message as _;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
 use super::{parse_time, validate_text};
-use crate::listing::{Listing, Medium, Text};
+use crate::listing::{DraftAccess, Listing, Medium, Text};
 use crate::problem::{Problem, Reason};
 use crate::time_zone::Zone;
 
@@ -87,9 +87,11 @@ impl CatalogueQuery {
     }
 }
 
-/// Validates a listing, and returns it in the form that the cluster map stores.
-pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
-    let Listing { kind, city, zone, texts, media, draft } = listing;
+/// Validates a listing, and returns it in the form that the cluster map stores. `current` is the event's access
+/// as a draft, or `None` if it is published.
+pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) -> Result<PutListing, Problem> {
+    let draft_access = crate::defaults::draft_access(&listing, current);
+    let Listing { kind, city, zone, texts, media, draft: _, draft_access: _ } = listing;
     validate_text("kind", &kind, false)?;
     validate_text("city", &city, false)?;
     let unknown = || Problem::bad_request(message!("input.zone", zone));
@@ -111,7 +113,8 @@ pub fn listing(event_id: u64, listing: Listing) -> Result<PutListing, Problem> {
         },
         texts,
         media: media.into_iter().map(listed_medium).collect::<Result<_, _>>()?,
-        is_draft: draft,
+        is_draft: draft_access.is_some(),
+        draft_access: draft_access.map(log::DraftAccess::from).unwrap_or_default().into(),
     };
     if put.encoded_len() > LISTING_BYTES_MAX {
         let problem = Problem::new(Reason::TooLarge, message!("input.texts"));
@@ -177,7 +180,7 @@ mod tests {
     use super::*;
 
     fn read(body: Value) -> Result<PutListing, String> {
-        listing(7, serde_json::from_value(body).unwrap()).map_err(|problem| problem.detail.into_text())
+        listing(7, serde_json::from_value(body).unwrap(), None).map_err(|problem| problem.detail.into_text())
     }
 
     #[test]

@@ -176,6 +176,8 @@ impl CreateEvent<'_> {
             plan,
             dedupe: dedupe || self.dedupe,
             stage: self.stage,
+            invited_only: None,
+            is_from_console: false,
         })
     }
 }
@@ -208,6 +210,8 @@ impl CreateEventQuery {
             plan: Bytes::clone(plan),
             dedupe: self.dedupe,
             stage: self.stage,
+            invited_only: None,
+            is_from_console: false,
         })
     }
 }

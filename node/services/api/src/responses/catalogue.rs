@@ -119,7 +119,7 @@ impl From<pb::Event> for CatalogueEvent {
             address: event.address,
             series_id: Some(event.series_id).filter(|id| *id != 0),
             test_mode: event.test_mode,
-            listing: event.listing.map(Listing::from).unwrap_or_default(),
+            listing: Listing::from(event.listing.unwrap_or_default()),
             seats: event.seats.map(|seats| SeatCounts {
                 total: seats.total.into(),
                 free: seats.free.into(),

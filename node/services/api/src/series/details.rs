@@ -69,14 +69,15 @@ impl SharedDetails {
         SharedDetails { kind: listing.kind, city: listing.city, texts: listing.texts, media: listing.media, ..self }
     }
 
-    pub fn to_listing(&self, draft: bool) -> Listing {
+    pub fn to_listing(&self) -> Listing {
         Listing {
             kind: self.kind.clone(),
             city: self.city.clone(),
             zone: String::new(),
             texts: self.texts.clone(),
             media: self.media.clone(),
-            draft,
+            draft: None,
+            draft_access: None,
         }
     }
 

@@ -80,6 +80,7 @@ impl Saved {
             categories: categories.filter(|name| in_use.contains(name.as_str())).cloned().collect(),
             sections: sections.filter(|name| seen.insert(*name)).cloned().collect(),
             shop_channel: self.shop_channel,
+            defaults: super::TermsDefaults::new(&self.known.defaults),
         }
     }
 

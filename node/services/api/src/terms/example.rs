@@ -75,7 +75,8 @@ pub struct UnpricedExample {
     examples: Examples,
     order: Option<Result<Preview, QuoteError>>,
     policy: Arc<Policy>,
-    starts_ms: u64,
+    /// `None` for an event without a date.
+    starts_ms: Option<u64>,
 }
 
 impl Draft {
@@ -90,12 +91,13 @@ impl Draft {
             ends_at_ms: if_set(self.details.ends_at_ms).or(self.details.open_ended.then_some(Schedule::NO_END)),
             sale_opens_at_ms: if_set(self.details.sale_opens_at_ms),
             sale_closes_at_ms: if_set(self.details.sale_closes_at_ms),
+            default_duration_ms: self.details.default_duration_ms,
             ..Schedule::default()
         };
         let section = section_of(saved, &order.category);
         let slots = &self.parsed_policy.inventory.slots;
         let slot = slots.iter().find(|slot| Some(slot.section) == section);
-        let starts_ms = slot.map_or(schedule.starts_at_ms.unwrap_or(now_ms), |it| it.starts_ms);
+        let starts_ms = slot.map(|it| it.starts_ms).or(schedule.starts_at_ms);
         // On a line, the example travels from the first stop to the last.
         let line = self.parsed_policy.inventory.line.as_ref();
         let fare = line
@@ -124,7 +126,7 @@ impl Draft {
         Some(UnpricedExample {
             examples: Examples {
                 decimals: list.as_ref().map_or(0, |it| it.list.decimals),
-                scans: scans(&self.parsed_policy.entry, ticket, starts_ms),
+                scans: scans(&self.parsed_policy.entry, ticket, starts_ms.unwrap_or(now_ms)),
                 sale_opens_at: schedule.sale_opens_at_ms.map(format_time),
                 sale_closes_at: schedule.sale_closes_ms(&self.parsed_policy).map(format_time),
                 ..Examples::default()
@@ -162,7 +164,8 @@ impl UnpricedExample {
             Some(returns) => (&returns.refund_tiers[..], returns.with_fees),
         };
         let refunds = tiers.iter().map(|tier| ExampleRefund {
-            until: (*tier != RefundTier::UNTIL_END).then(|| format_time(self.starts_ms.saturating_sub(tier.before_ms))),
+            until: (self.starts_ms.filter(|_| *tier != RefundTier::UNTIL_END))
+                .map(|starts_ms| format_time(starts_ms.saturating_sub(tier.before_ms))),
             amount: tier.refund_of(list, &price, with_fees),
         });
         self.examples.refunds = refunds.collect();

@@ -41,7 +41,7 @@ console-checklist-real-missing = Test mode is still on, so tickets are not real.
 console-checklist-refunds = Refund rule
 console-checklist-refunds-done = Buyers see the rule before they pay.
 console-checklist-refunds-edit = Edit refund rule
-console-checklist-refunds-missing = Without a rule, buyers can return unused tickets until the event ends.
+console-checklist-refunds-missing = Without a rule, buyers can return unused tickets for a full refund.
 console-checklist-refunds-set = Add a refund rule
 console-checklist-series =
     { $count ->
@@ -152,7 +152,7 @@ console-new-mode-real-hint = Every order counts. You cannot switch to test mode 
 console-new-mode-test = Try it in test mode first
 console-new-mode-test-hint = Buy test tickets without paying. They are deleted when you switch to real tickets.
 console-new-hours = Duration in hours
-console-new-hours-hint = By default, sales and refunds stop when the event ends.
+console-new-hours-hint = By default, sales stop when the event ends.
 console-new-next = Prices come next. Nothing goes on sale yet.
 console-new-organiser-hint = The name of your theatre or company. Its staff see only its events.
 console-new-seating = Seating

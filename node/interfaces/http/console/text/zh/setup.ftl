@@ -41,7 +41,7 @@ console-checklist-real-missing = 仍处于测试模式，门票并非正式门�
 console-checklist-refunds = 退票规则
 console-checklist-refunds-done = 购票者付款前可以看到退票规则。
 console-checklist-refunds-edit = 修改退票规则
-console-checklist-refunds-missing = 未设置规则时，购票者在活动结束前都可以退回未使用的门票。
+console-checklist-refunds-missing = 未设置规则时，购票者可以退回未使用的门票并获得全额退款。
 console-checklist-refunds-set = 添加退票规则
 console-checklist-series =
     { $count ->
@@ -144,7 +144,7 @@ console-new-mode-real-hint = 所有订单均有效，之后不能再改为测试
 console-new-mode-test = 先用测试模式试一试
 console-new-mode-test-hint = 无需付款即可购买测试票。转为正式售票时，测试票会被删除。
 console-new-hours = 时长（小时）
-console-new-hours-hint = 默认在活动结束时停止售票和退票。
+console-new-hours-hint = 默认在活动结束时停止售票。
 console-new-next = 下一步设置票价，现在还不会开售。
 console-new-organiser-hint = 您的剧院或机构名称。其员工只能看到该主办方的活动。
 console-new-seating = 座位形式

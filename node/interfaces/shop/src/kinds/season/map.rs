@@ -85,7 +85,7 @@ pub async fn page(request: &PickerRequest, dates: &Dates, mut party: Vec<api::Ti
 pub(crate) async fn seats_file(cx: Context) -> Reply {
     let sale = crate::offer::from_path(&cx).await?;
     let dates = Dates::load(&cx, &sale).await?.filter(|_| cx.query_string().is_empty());
-    let dates = dates.filter(|dates| !dates.0.iter().any(|date| date.is_hidden())).ok_or(Error::NotFound)?;
+    let dates = dates.filter(|dates| !dates.0.iter().any(|date| date.is_hidden_from(&cx))).ok_or(Error::NotFound)?;
     let response = Response::new("application/octet-stream", dates.available(&cx).await?.to_bytes());
     Ok(response.header("plan-version", &dates.0[0].offer.plan_version.to_string()))
 }

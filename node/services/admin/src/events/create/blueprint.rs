@@ -127,6 +127,8 @@ mod tests {
             plan: plan.into(),
             dedupe: false,
             stage: None,
+            invited_only: None,
+            is_from_console: false,
         }
     }
 

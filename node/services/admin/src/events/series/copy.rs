@@ -4,6 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_actors::sale::SeatsView;
+use onsale_api::defaults;
+use onsale_api::listing::DraftAccess;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::performance::parse_timestamp;
 use onsale_api::problem::{Problem, Reason};
@@ -88,8 +90,8 @@ impl Admin {
         let entry = &mut source.summary.entry;
         if entry.series_id.is_some() {
             let details = SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
-            let listing = details.to_listing(source.listing.as_ref().is_some_and(|it| it.is_draft));
-            source.listing = Some(Arc::new(requests::listing(entry.event_id, listing)?));
+            let access = source.listing.as_deref().and_then(DraftAccess::of);
+            source.listing = Some(Arc::new(requests::listing(entry.event_id, details.to_listing(), access)?));
             (entry.name, entry.venue, entry.address) = (details.name, details.venue, Some(details.address));
         }
         Ok(())
@@ -145,7 +147,9 @@ impl Admin {
             source.warnings.push(onsale_units::message!("setup.weekdays"));
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
-        listing.is_draft = true;
+        let is_private = DraftAccess::of(listing).is_some_and(|it| it != DraftAccess::UntilOpening);
+        let access = if is_private || copy.rehearsal { defaults::DRAFT_ACCESS } else { defaults::NEW_EVENT_ACCESS };
+        DraftAccess::set(listing, Some(access));
         for text in &mut listing.texts {
             // The shop shows the name where there is no title.
             if copy.name != entry.name {
@@ -367,12 +371,6 @@ impl Admin {
         for terms in &original.offers {
             Box::pin(self.copy_offer(sale_id, terms.clone())).await?;
         }
-        // A retry keeps the listing, which may have been edited since.
-        let has_listing = self.map().listings.contains_key(&sale_id);
-        if let Some(listing) = original.listing.as_ref().filter(|_| !has_listing) {
-            let put = PutListing { sale_id, zone: String::new(), ..PutListing::clone(listing) };
-            self.put_listing(put).await?;
-        }
         let terms = Arc::clone(&original.privacy);
         let note = original.summary.note.as_str();
         self.run_service(sale_id, key(), Service::SetPrivacy { terms }).await?;
@@ -392,6 +390,18 @@ impl Admin {
                     answer => drop(answer?),
                 }
             }
+        }
+        Ok(())
+    }
+
+    /// Copies the listing, which may publish the copy. A retry keeps one that has been edited since.
+    pub async fn copy_listing(&self, original: &SourceEvent, sale_id: u64) -> Answer<()> {
+        let mut blank = PutListing { sale_id, ..PutListing::default() };
+        DraftAccess::set(&mut blank, Some(defaults::NEW_EVENT_ACCESS));
+        let current = self.map().listings.get(&sale_id).cloned();
+        if current.map_or(original.listing.is_some(), |it| *it.0 == blank) {
+            let listing = original.listing.clone().unwrap_or_default();
+            self.put_listing(PutListing { sale_id, zone: String::new(), ..PutListing::clone(&listing) }).await?;
         }
         Ok(())
     }

@@ -145,7 +145,7 @@ impl Admin {
             texts: request.texts.unwrap_or(before.texts),
             media: request.media.unwrap_or(before.media),
         };
-        let listing = requests::listing(event_id, new.to_listing(false))?;
+        let listing = requests::listing(event_id, new.to_listing(), None)?;
         if sets_media {
             self.check_pictures(&listing, &organiser)?;
         }
@@ -202,9 +202,8 @@ impl Admin {
         let is_changed = change != ChangeEvent::default();
         let resets_place = reset.contains("venue") || reset.contains("address");
         change.correction = if resets_place { request.correction } else { !is_move };
-        let draft = self.read_listing(event_id)?.draft;
-        let [before, after] = [&own, &new].map(|it| SharedDetails::from_values(it).to_listing(draft));
-        let listing = (before != after).then(|| requests::listing(event_id, after));
+        let [before, after] = [&own, &new].map(|it| SharedDetails::from_values(it).to_listing());
+        let listing = (before != after).then(|| requests::listing(event_id, after, self.draft_access(event_id)));
         Ok((listing.transpose()?, is_changed.then_some(change)))
     }
 }

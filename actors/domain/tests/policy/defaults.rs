@@ -1,0 +1,86 @@
+//! What the omitted keys of a policy mean for a new event, and for one that has stored other values.
+
+use std::sync::Arc;
+
+use onsale_domain::command::Service;
+use onsale_domain::options::EventOptions;
+use onsale_domain::policy::{Policy, RefundTier};
+use onsale_prices::policy::{DefaultEmail, PolicyContext, PolicyDefaults, RefundEnd, read, refunds_until_end};
+
+use crate::policy::shop::{DAY_MS, START_MS, Shop, context};
+
+fn safe() -> PolicyDefaults {
+    let email = DefaultEmail { destination: "email".into(), alternatives: vec!["email".into()], is_added: true };
+    PolicyDefaults { refunds_until: RefundEnd::Start, waitlist_reserve_ms: Some(60_000), email: Some(email) }
+}
+
+fn parse(text: &str, defaults: PolicyDefaults) -> Result<(Policy, EventOptions), String> {
+    let cx = PolicyContext { defaults, destinations: vec!["email".into(), "accounting".into()], ..context() };
+    read(text, &cx, &[], |_| None).map(|(policy, options, _)| (policy, options)).map_err(|errors| errors.to_string())
+}
+
+#[test]
+fn omitted_keys_have_the_safe_values() {
+    for text in ["transfer = 'gift'", "returns = { booking_fees_too = true }"] {
+        let (policy, options) = parse(text, safe()).unwrap();
+        let returns = policy.returns.unwrap();
+        assert_eq!(returns.refund_tiers, [RefundTier::UNTIL_START]);
+        assert_eq!((returns.exchange, returns.with_fees), (Some(RefundTier::UNTIL_START), true));
+        assert_eq!(options.waitlist_reserve_ms, Some(60_000));
+    }
+}
+
+#[test]
+fn refunds_end_at_the_start_of_an_event_that_has_one() {
+    for (starts_at_ms, now_ms, is_refunded) in
+        [(START_MS, START_MS - 1, true), (START_MS, START_MS, false), (0, START_MS + 9 * DAY_MS, true)]
+    {
+        let mut shop = Shop::new("");
+        let (policy, options) = safe().policy(starts_at_ms);
+        shop.run(Service::for_policy(Arc::new(policy), options));
+        let order = shop.buy(1, "");
+        shop.now_ms = now_ms;
+        assert_eq!(shop.refund(order, &[]).is_ok(), is_refunded, "{starts_at_ms} {now_ms}");
+    }
+}
+
+#[test]
+fn other_destinations_do_not_replace_the_email() {
+    for (text, destinations, is_silent) in [
+        ("notifications = 'accounting'", &["email", "accounting"][..], false),
+        ("notifications = ['accounting', 'email']", &["accounting", "email"], false),
+        ("notifications = 'accounting'\nbuyer_email = false", &["accounting"], false),
+        ("notifications = []", &[], true),
+        ("buyer_email = false", &[], true),
+    ] {
+        let (policy, _) = parse(text, safe()).unwrap();
+        assert_eq!(
+            (policy.destinations, policy.is_silent),
+            (Vec::from_iter(destinations.iter().map(|it| it.to_string())), is_silent)
+        );
+    }
+}
+
+#[test]
+fn stored_values_outlast_an_edit_unless_the_old_file_chose_them() {
+    let list = "notifications = 'accounting'\n";
+    let chosen = format!("{list}buyer_email = false\nwaiting_list.notify_only = true\nreturns.until = 'end'");
+    for (old, is_kept) in [(parse(list, PolicyDefaults::default()), true), (parse(&chosen, safe()), false)] {
+        let (policy, options) = old.unwrap();
+        let (policy, options) = parse(list, safe().kept_by(&policy, &options)).unwrap();
+        assert_eq!(refunds_until_end(&policy), is_kept);
+        assert_eq!(options.waitlist_reserve_ms.is_none(), is_kept);
+        assert_eq!(policy.destinations == ["accounting"], is_kept);
+    }
+}
+
+#[test]
+fn contradictions_are_refused() {
+    for (text, error) in [
+        ("returns = { until = 'end', refund_tiers = [{ before = '1 h' }] }", "cannot be combined"),
+        ("waiting_list = { notify_only = true, reserve_for = '1 h' }", "reserves nothing"),
+        ("notifications = 'email'\nbuyer_email = false", "lists email"),
+    ] {
+        assert!(parse(text, safe()).unwrap_err().contains(error), "{text}");
+    }
+}

@@ -1,0 +1,62 @@
+//! `onsale ctl safety`: lists the unsafe settings, and fixes them.
+
+use anyhow::ensure;
+use clap::Subcommand;
+use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
+
+use crate::client::Client;
+use crate::{Output, tables};
+
+#[derive(Subcommand, Debug)]
+pub enum Safety {
+    /// List the unsafe settings, with what their fixes do. This is the default.
+    List,
+    /// Fix all settings of one kind, or only an event's.
+    Fix {
+        /// The kind, as the list shows it.
+        kind: String,
+        /// Event ID or unique name.
+        #[arg(long, value_name = "EVENT")]
+        event: Option<u64>,
+        /// Only the key or organiser that the list shows under this subject.
+        #[arg(long)]
+        subject: Option<String>,
+    },
+}
+
+pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
+    let mut settings = list(client)?;
+    let Some(Safety::Fix { kind, event, subject }) = verb else {
+        return show(settings);
+    };
+    settings.retain(|it| {
+        it.kind.eq_ignore_ascii_case(&kind.replace('-', "_"))
+            && event.is_none_or(|id| it.event_id == Some(id))
+            && subject.as_ref().is_none_or(|subject| it.subject == *subject)
+    });
+    ensure!(!settings.is_empty(), "no such setting is unsafe. List them with `onsale ctl safety`");
+    for UnsafeSetting { fix, .. } in &settings {
+        client.call(&fix.method, &fix.path, &fix.body)?;
+    }
+    Ok(Output::done(&format!("fixed {}", tables::pluralise(settings.len(), "setting"))))
+}
+
+fn list(client: &Client) -> anyhow::Result<Vec<UnsafeSetting>> {
+    let UnsafeSettings { mut settings, events_elsewhere } = client.get("/v1/unsafe-settings")?;
+    for event_id in events_elsewhere {
+        settings.extend(client.get::<UnsafeSettings>(&format!("/v1/events/{event_id}/unsafe-settings"))?.settings);
+    }
+    Ok(settings)
+}
+
+fn show(mut settings: Vec<UnsafeSetting>) -> anyhow::Result<Output> {
+    settings.sort_by(|a, b| a.kind.cmp(&b.kind));
+    let sections = settings.chunk_by(|a, b| a.kind == b.kind).map(|same| {
+        let UnsafeSetting { kind, risk, remedy, .. } = &same[0];
+        let subjects = same.iter().filter(|it| !it.subject.is_empty()).map(|it| format!("\n  {}", it.subject));
+        format!("{kind}: {risk}{}\n  `onsale ctl safety fix {kind}` will {remedy}", String::from_iter(subjects))
+    });
+    let text = Vec::from_iter(sections).join("\n\n");
+    let text = if text.is_empty() { "no setting is unsafe".to_owned() } else { text };
+    Output::new(&UnsafeSettings { settings, events_elsewhere: Vec::new() }, text)
+}

@@ -1,0 +1,100 @@
+//! What the omitted keys of a policy mean for one event. The server's table of defaults supplies the values.
+
+use onsale_domain::options::EventOptions;
+use onsale_domain::policy::{Policy, RefundTier, ReturnPolicy};
+use toml::de::DeTable;
+
+/// Its own default is the behaviour of a sale in which no policy was ever stored.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct PolicyDefaults {
+    pub refunds_until: RefundEnd,
+    /// `None`: the waiting list only notifies.
+    pub waitlist_reserve_ms: Option<u64>,
+    /// `None`: the event has no mail server.
+    pub email: Option<DefaultEmail>,
+}
+
+/// Until when a buyer gets a full refund if a policy has no refund tiers.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum RefundEnd {
+    Start,
+    #[default]
+    End,
+}
+
+/// The destination that sends an event's email unless its policy names another.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct DefaultEmail {
+    pub destination: String,
+    /// All destinations that send email.
+    pub alternatives: Vec<String>,
+    /// Whether it joins a list of `notifications` that has none of them.
+    pub is_added: bool,
+}
+
+impl RefundEnd {
+    pub(super) fn tier(self) -> RefundTier {
+        match self {
+            RefundEnd::Start => RefundTier::UNTIL_START,
+            RefundEnd::End => RefundTier::UNTIL_END,
+        }
+    }
+}
+
+impl PolicyDefaults {
+    /// Returns the terms of a policy without `[returns]`.
+    pub(super) fn returns(&self) -> Option<ReturnPolicy> {
+        let tier = self.refunds_until.tier();
+        let terms = ReturnPolicy { refund_tiers: vec![tier], with_fees: true, never: Vec::new(), exchange: Some(tier) };
+        (self.refunds_until != RefundEnd::End).then_some(terms)
+    }
+
+    /// Returns the policy of an event that has no policy file.
+    pub fn policy(&self, starts_at_ms: u64) -> (Policy, EventOptions) {
+        (
+            Policy { starts_at_ms, returns: self.returns(), ..Policy::default() },
+            EventOptions { waitlist_reserve_ms: self.waitlist_reserve_ms, ..EventOptions::default() },
+        )
+    }
+
+    /// Returns the defaults for the next version of a stored policy. A key that its file omits keeps its stored value.
+    pub fn kept_by(mut self, policy: &Policy, options: &EventOptions) -> PolicyDefaults {
+        let omits = |path: &[&str]| !has_key(&policy.source, path);
+        if refunds_until_end(policy) && omits(&["returns", "until"]) {
+            self.refunds_until = RefundEnd::End;
+        }
+        if options.waitlist_reserve_ms.is_none() && omits(&["waiting_list"]) {
+            self.waitlist_reserve_ms = None;
+        }
+        if let Some(email) = self.email.as_mut().filter(|it| it.is_missing_from(policy) && omits(&["buyer_email"])) {
+            email.is_added = false;
+        }
+        self
+    }
+}
+
+impl DefaultEmail {
+    /// Returns whether a policy lists destinations, but none that sends email.
+    pub fn is_missing_from(&self, policy: &Policy) -> bool {
+        !policy.destinations.is_empty() && !self.is_among(&policy.destinations)
+    }
+
+    pub(super) fn is_among(&self, destinations: &[String]) -> bool {
+        destinations.iter().any(|it| self.alternatives.contains(it))
+    }
+}
+
+/// Returns whether a policy refunds tickets after their start.
+pub fn refunds_until_end(policy: &Policy) -> bool {
+    policy.returns.as_ref().is_none_or(|it| it.refund_tiers == [RefundTier::UNTIL_END])
+}
+
+/// Returns whether a file sets a key. `path` lists its tables, and then its name.
+pub fn has_key(text: &str, path: &[&str]) -> bool {
+    fn contains(table: &DeTable<'_>, path: &[&str]) -> bool {
+        let Some((name, rest)) = path.split_first() else { return true };
+        let mut values = table.iter().filter(|(key, _)| key.get_ref().eq_ignore_ascii_case(name));
+        values.any(|(_, value)| rest.is_empty() || value.get_ref().as_table().is_some_and(|it| contains(it, rest)))
+    }
+    DeTable::parse(text).is_ok_and(|table| contains(table.get_ref(), path))
+}

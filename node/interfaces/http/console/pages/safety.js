@@ -1,0 +1,49 @@
+// The settings that can lose money or disclose something. The node supplies the request that fixes each.
+
+import { get, send } from "../api.js";
+import { formDialog, submit } from "../ask.js";
+import { empty, panel } from "../components.js";
+import { button, link, mutedText } from "../dom.js";
+import { table } from "../table.js";
+import { detail, t } from "../text.js";
+
+/** @typedef {Api["UnsafeSetting"]} Setting */
+
+/** @param {AbortSignal} signal */
+async function unsafeSettings(signal) {
+  const { settings, events_elsewhere } = await get("/v1/unsafe-settings", signal);
+  for (const id of events_elsewhere) settings.push(...(await get(`/v1/events/${id}/unsafe-settings`, signal)).settings);
+  return settings;
+}
+
+/**
+ * Returns the button that fixes settings of one kind.
+ * @param {Page} page
+ * @param {string} label
+ * @param {Setting[]} settings
+ */
+function fixButton(page, label, settings) {
+  const sendAny = /** @type {(method: string, path: string, body: unknown) => Promise<unknown>} */ (send);
+  const fixAll = async () => {
+    for (const { fix } of settings) await sendAny(fix.method, fix.path, fix.body);
+    page.reload();
+  };
+  return button(label, () => formDialog(label, [mutedText(detail(settings[0].remedy))], fixAll, submit(label)));
+}
+
+/** @param {Page} page */
+export async function open(page) {
+  page.heading({ subtitle: t("safety.subtitle") });
+  const settings = await unsafeSettings(page.signal);
+  if (!settings.length) return empty("check", t("safety.none"), t("safety.none.hint"));
+  return [...new Set(settings.map(({ kind }) => kind))].map((kind) => {
+    const same = settings.filter((setting) => setting.kind === kind);
+    const title = detail(same[0].risk);
+    const rows = same.map((setting) => [
+      setting.event_id ? link(setting.subject, `#/events/${setting.event_id}`) : setting.subject || t("safety.server"),
+      fixButton(page, t("safety.fix"), [setting]),
+    ]);
+    const actions = same.length > 1 && fixButton(page, t("safety.fix_all", { count: same.length }), same);
+    return panel({ title, icon: "alert", actions }, table(title, [t("safety.subject"), ""], rows));
+  });
+}

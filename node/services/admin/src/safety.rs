@@ -1,0 +1,38 @@
+//! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
+//!
+//! `events` has the rows of an event. Those of keys and of the installation belong in `unsafe_settings`.
+
+mod events;
+
+use futures::future::BoxFuture;
+use onsale_api::operation::Operator;
+use onsale_api::safety::UnsafeSettings;
+use onsale_auth::role::Right;
+use onsale_cluster::author;
+
+use crate::Admin;
+
+impl Admin {
+    /// Lists what the caller may fix. Finished events are left out.
+    pub async fn unsafe_settings(&self, caller: &Operator) -> UnsafeSettings {
+        let mut found = UnsafeSettings::default();
+        if caller.role.may(Right::ManageEvents) {
+            for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
+                match self.unsafe_event_settings(event.sale_id).await {
+                    Ok(settings) => found.settings.extend(settings),
+                    Err(_) => found.events_elsewhere.push(event.sale_id),
+                }
+            }
+        }
+        found
+    }
+
+    /// Makes a change whose audit record names the unsafe `choices` in it, if there are any.
+    pub(crate) async fn choose_unsafely<T>(&self, organiser: &str, choices: &[&str], change: BoxFuture<'_, T>) -> T {
+        if choices.is_empty() {
+            return change.await;
+        }
+        let values = format!("unsafe choice: {}", choices.join("; "));
+        author::scope(author::with_values(organiser, values, self.map().log_level()), change).await
+    }
+}

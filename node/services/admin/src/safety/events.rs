@@ -1,0 +1,149 @@
+//! The unsafe settings of an event.
+
+use std::sync::Arc;
+
+use onsale_api::listing::{DraftAccess, Listing};
+use onsale_api::operation::Answer;
+use onsale_api::safety::{SafetyFix, UnsafeSetting};
+use onsale_api::terms::TermsDefaults;
+use onsale_api::{defaults, timestamp};
+use onsale_cluster::map::{SaleEntry, SaleState};
+use onsale_domain::Sale;
+use onsale_domain::options::EventOptions;
+use onsale_domain::policy::Policy;
+use onsale_domain::rejection::Phase;
+use onsale_engine::archive::ArchiveSummary;
+use onsale_units::{Message, message};
+use serde_json::{Value, json};
+
+use crate::Admin;
+
+/// What the rows need to know of a sale that has not closed.
+struct Facts {
+    policy: Arc<Policy>,
+    options: EventOptions,
+    has_prices: bool,
+}
+
+impl Facts {
+    fn read(sale: &Sale, now_ms: u64) -> Option<Facts> {
+        (sale.phase_at(now_ms) != Phase::Closed).then(|| Facts {
+            policy: Arc::clone(sale.policy()),
+            options: sale.options().clone(),
+            has_prices: sale.price_list().is_some(),
+        })
+    }
+}
+
+/// An unsafe value in a policy.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Term {
+    LateRefunds,
+    NoReservations,
+    NoEmail,
+}
+
+impl Admin {
+    pub async fn unsafe_event_settings(&self, event_id: u64) -> Answer<Vec<UnsafeSetting>> {
+        let event = self.event_entry(event_id)?;
+        if event.state != SaleState::Opened {
+            return Ok(Vec::new());
+        }
+        let replica = self.replica(event_id)?;
+        let facts = replica.read_or_cached(Facts::read, |_: &ArchiveSummary| Some(None)).await;
+        let Some(facts) = facts.map_err(|failure| self.read_failed(failure))? else {
+            return Ok(Vec::new());
+        };
+        let (subject, path) = (self.performance(event_id)?.label(), format!("/v1/events/{event_id}"));
+        let mut found = Vec::new();
+        let mut add = |kind: &str, risk: Message, remedy: Message, (method, tail, body): (&str, &str, Value)| {
+            let (kind, subject) = (kind.to_owned(), subject.clone());
+            let fix = SafetyFix::new(method, format!("{path}{tail}"), body);
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix });
+        };
+
+        if defaults::is_invited_only(&event.organiser) && !self.map().sellers.restricted.contains(&event_id) {
+            let fix = ("PUT", "/sellers", json!({ "invited_only": true }));
+            add("all_partners", message!("unsafe.partners"), message!("unsafe.partners_fix"), fix);
+        }
+        if self.draft_access(event_id) == Some(DraftAccess::AnyLink) {
+            let listing = Listing { draft_access: Some(defaults::DRAFT_ACCESS), ..self.read_listing(event_id)? };
+            add(
+                "open_draft",
+                message!("unsafe.draft"),
+                message!("unsafe.draft_fix"),
+                ("PUT", "/listing", json!(listing)),
+            );
+        }
+        if lacks_end(&event, &facts.policy) {
+            let ends_at = timestamp::format(event.starts_at_ms + defaults::EVENT_DURATION_MS as i64);
+            add(
+                "no_end",
+                message!("unsafe.end"),
+                message!("unsafe.end_fix"),
+                ("PATCH", "", json!({ "ends_at": ends_at })),
+            );
+        }
+        let edit = |base: &str, values: Value| {
+            ("PATCH", "/terms", json!({ "policy": { "base": base, "values": values }, "on_conflict": "overwrite" }))
+        };
+        let has_date = event.starts_at_ms > 0;
+        for term in self.unsafe_terms(&event.organiser, &facts.policy, &facts.options) {
+            match term {
+                Term::LateRefunds if has_date && facts.has_prices => {
+                    let fix = edit("", json!({ "returns": { "until": "start" } }));
+                    add("late_refunds", message!("unsafe.refunds"), message!("unsafe.refunds_fix"), fix);
+                }
+                Term::NoReservations if has_date => {
+                    let values = json!({ "waiting_list": { "reserve_for": TermsDefaults::usual_reserve_for() } });
+                    let fix = edit("waiting_list = { notify_only = true }", values);
+                    add(
+                        "waiting_list_only_notifies",
+                        message!("unsafe.waitlist"),
+                        message!("unsafe.waitlist_fix"),
+                        fix,
+                    );
+                }
+                Term::NoEmail => {
+                    let fix = edit("", json!({ "buyer_email": true }));
+                    add("no_buyer_email", message!("unsafe.email"), message!("unsafe.email_fix"), fix);
+                }
+                Term::LateRefunds | Term::NoReservations => {}
+            }
+        }
+        Ok(found)
+    }
+
+    /// Describes, for the audit log, the unsafe values that a new policy has and the old one did not.
+    pub(crate) fn unsafe_choices(
+        &self,
+        organiser: &str,
+        old: (&Policy, &EventOptions),
+        new: (&Policy, &EventOptions),
+    ) -> Vec<&'static str> {
+        let [old, new] = [old, new].map(|(policy, options)| self.unsafe_terms(organiser, policy, options));
+        Vec::from_iter(new.into_iter().filter(|it| !old.contains(it)).map(|term| match term {
+            Term::LateRefunds => "refunds after the start",
+            Term::NoReservations => "the waiting list only notifies",
+            Term::NoEmail => "no email to buyers",
+        }))
+    }
+
+    fn unsafe_terms(&self, organiser: &str, policy: &Policy, options: &EventOptions) -> Vec<Term> {
+        let email = self.policy_defaults(organiser).email;
+        let terms = [
+            (Term::LateRefunds, onsale_prices::policy::refunds_until_end(policy)),
+            (Term::NoReservations, options.waitlist_reserve_ms.is_none()),
+            (Term::NoEmail, email.is_some_and(|it| it.is_missing_from(policy))),
+        ];
+        Vec::from_iter(terms.into_iter().filter_map(|(term, applies)| applies.then_some(term)))
+    }
+}
+
+/// Returns whether an event sells for a day or longer after its start only because nothing says when it ends.
+fn lacks_end(event: &SaleEntry, policy: &Policy) -> bool {
+    let details = &event.details;
+    event.starts_at_ms > 0
+        && (details.ends_at_ms, details.sale_closes_at_ms, details.default_duration_ms) == (0, 0, None)
+        && policy.entry.rules.iter().all(|rule| rule.until_ms == 0 && rule.from_ms <= event.starts_at_ms as u64)
+}

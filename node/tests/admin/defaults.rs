@@ -1,0 +1,173 @@
+//! New events are safe through every interface, and unsafe settings are listed, audited and fixed.
+
+use std::process::Command;
+
+use onsale_proto::channel::v1 as pb;
+use serde_json::{Value, json};
+
+use crate::admin::HALL;
+use crate::admin::client::{ApiCall, Reply, until};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, PRICES, TestNode, best_hold, now_ms, rfc3339};
+use crate::support::program::{as_operator, stdout_of};
+
+const HOUR_MS: u64 = 3_600_000;
+
+fn create(node: &TestNode, starts_ms: u64) -> u64 {
+    let path = format!("/v1/events?name=Gala&dedupe=true&organiser={OPERA}&starts_at={}", rfc3339(starts_ms));
+    node.post(&path, HALL)["event_id"].as_u64().unwrap()
+}
+
+fn ctl(node: &TestNode, arguments: &str) -> Command {
+    as_operator(&node.local, 0, &format!("ctl {arguments}"))
+}
+
+fn unsafe_kinds(node: &TestNode, event: u64) -> Vec<String> {
+    let listed = node.get(&format!("/v1/events/{event}/unsafe-settings"));
+    Vec::from_iter(listed["settings"].as_array().unwrap().iter().map(|it| it["kind"].as_str().unwrap().to_owned()))
+}
+
+/// Opens a path of the shop.
+fn visit(node: &TestNode, event: u64, path: &str, cookie: &str) -> Reply {
+    let checklist = node.get(&format!("/v1/events/{event}/checklist"));
+    let url = checklist["shop_url"].as_str().unwrap().trim_start_matches("http://");
+    ApiCall::anonymous("GET", path).header("cookie", cookie).send_to(url.split_once('/').unwrap().0)
+}
+
+#[test]
+fn every_interface_creates_the_same_settings() {
+    let node = TestNode::start();
+    let starts_ms = (now_ms() / 1_000 + 30 * 86_400) * 1_000;
+    let starts_at = rfc3339(starts_ms);
+    let directory = tempfile::tempdir().unwrap();
+    let [plan, file] = ["hall.json", "event.toml"].map(|name| directory.path().join(name));
+    std::fs::write(&plan, HALL).unwrap();
+    let keys = format!("organiser = '{OPERA}'\nstarts_at = {starts_at}\nplan = 'hall.json'\ndedupe = true");
+    std::fs::write(&file, format!("name = 'File'\n{keys}")).unwrap();
+
+    let by_query = create(&node, starts_ms);
+    let plan_json: Value = serde_json::from_str(HALL).unwrap();
+    let body = json!({ "name": "Body", "organiser": OPERA, "starts_at": starts_at, "dedupe": true, "plan": plan_json });
+    node.post("/v1/events", &body.to_string());
+    let console = ApiCall::new(&node.local, "POST", "/v1/events").header("x-onsale-console", "1");
+    assert_eq!(console.body(&body.to_string()).send_to(&node.local.nodes()[0].http_address).status, 201);
+    let flags = format!("--name Flags --organiser {OPERA} --starts-at {starts_at} --dedupe --plan");
+    stdout_of(ctl(&node, &format!("events create {flags}")).arg(&plan)).unwrap();
+    stdout_of(ctl(&node, "events apply --yes").arg(&file)).unwrap();
+    node.post(&format!("/v1/events/{by_query}/copy"), r#"{"name": "Copy"}"#);
+
+    let events = node.get("/v1/events");
+    let events = Vec::from_iter(events["events"].as_array().unwrap().iter().map(|it| it["event_id"].as_u64().unwrap()));
+    assert_eq!(events.len(), 6);
+    for event in events {
+        let get = |tail: &str| node.get(&format!("/v1/events/{event}{tail}"));
+        node.put(&format!("/v1/events/{event}/prices"), PRICES);
+        let shown: pb::GetEventResponse = node.shop_rpc("get_event", pb::GetEventRequest { event_id: event }).unwrap();
+        let settings = json!({
+            "draft": get("/listing")["draft_access"],
+            "invited_only": get("/sellers")["invited_only"],
+            "refunds_until": get("/terms")["defaults"]["refunds_until"],
+            "reserve_for_s": get("/waiting-list")["reserve_for_s"],
+            "closes_ms": shown.event.unwrap().sale_closes_at_ms,
+            "unsafe": unsafe_kinds(&node, event),
+        });
+        let expected = json!({
+            "draft": "until_opening",
+            "invited_only": true,
+            "refunds_until": "start",
+            "reserve_for_s": 12 * 3_600,
+            "closes_ms": starts_ms + 3 * HOUR_MS,
+            "unsafe": [],
+        });
+        assert_eq!(settings, expected, "{}", get("")["name"]);
+    }
+}
+
+#[test]
+fn partner_needs_an_invitation_or_a_key_for_the_organiser() {
+    let mut node = TestNode::start();
+    let event = create(&node, now_ms() + HOUR_MS);
+    let without_organiser = node.post("/v1/events?name=Own&dedupe=true", HALL)["event_id"].as_u64().unwrap();
+    [event, without_organiser].into_iter().for_each(|it| node.put_on_sale(it));
+    let sells = |node: &TestNode, event| node.shop_send("place_hold", best_hold(event, 1)).is_ok();
+    assert!(!sells(&node, event));
+    assert!(sells(&node, without_organiser));
+    node.add_key(json!({ "partner_id": 1, "organiser": CIRCUS }));
+    assert!(!sells(&node, event));
+    node.add_key(json!({ "partner_id": 1, "organiser": OPERA }));
+    assert!(sells(&node, event));
+    node.call_ok("DELETE", &format!("/v1/events/{event}/sellers/1"), "");
+    assert!(!sells(&node, event));
+}
+
+#[test]
+fn opening_publishes_an_event_unless_it_was_made_a_draft() {
+    let node = TestNode::start();
+    let [opened, scheduled, draft, closed] = [(); 4].map(|()| create(&node, now_ms() + HOUR_MS));
+    let path = |event: u64, tail: &str| format!("/v1/events/{event}{tail}");
+    let is_draft = |event| node.get(&path(event, "/listing"))["draft"] == true;
+    // Neither an edit nor sending the listing back decides anything.
+    node.put(&path(opened, "/listing"), r#"{"city": "Bonn"}"#);
+    node.put(&path(opened, "/listing"), &node.get(&path(opened, "/listing")).to_string());
+    assert!(is_draft(opened));
+    node.put(&path(draft, "/listing"), r#"{"draft": true}"#);
+    [opened, draft].into_iter().for_each(|it| node.put_on_sale(it));
+    node.post(&path(closed, "/close"), "");
+    node.call_ok("PATCH", &path(scheduled, ""), &json!({ "sale_opens_at": rfc3339(now_ms() + 1_000) }).to_string());
+    until("the sales window publishes the event", || (!is_draft(scheduled)).then_some(()));
+    assert_eq!([opened, draft, closed].map(is_draft), [false, true, true]);
+    assert_eq!(node.get(&path(opened, "/listing"))["city"], "Bonn");
+    assert_eq!(visit(&node, closed, &format!("/en/e/{closed}"), "").status, 404);
+    assert_eq!(visit(&node, opened, &format!("/en/e/{opened}"), "").status, 200);
+}
+
+#[test]
+fn draft_on_sale_opens_only_through_its_private_link() {
+    let node = TestNode::start();
+    let [event, other] = [(); 2].map(|()| create(&node, now_ms() + HOUR_MS));
+    for id in [event, other] {
+        node.put(&format!("/v1/events/{id}/listing"), r#"{"draft": true}"#);
+        node.put_on_sale(id);
+    }
+    let link = node.get(&format!("/v1/events/{event}/checklist"))["preview_url"].as_str().unwrap().to_owned();
+    let admitted = visit(&node, event, &format!("/en{}", &link[link.find("/e/").unwrap()..]), "");
+    let cookie = admitted.header("set-cookie").split(';').next().unwrap();
+    assert!(cookie.starts_with("draft-"), "{cookie}");
+    for path in ["/en/e/ID", "/en/e/ID/tickets", "/en/e/ID/event.ics", "/seats/ID"] {
+        let open = |id: u64, cookie: &str| visit(&node, id, &path.replace("ID", &id.to_string()), cookie);
+        let page = open(event, cookie);
+        assert_eq!(page.status, 200, "{path}");
+        assert!(page.header("cache-control").contains("no-store"), "{path}");
+        assert_eq!(open(event, "").status, 404, "{path}");
+        assert_eq!(open(other, &cookie.replace(&event.to_string(), &other.to_string())).status, 404, "{path}");
+    }
+}
+
+#[test]
+fn unsafe_choices_are_audited_and_listed_with_their_fixes() {
+    let node = TestNode::start();
+    let event = create(&node, now_ms() + HOUR_MS);
+    let put = |tail: &str, body: &str| node.put(&format!("/v1/events/{event}{tail}"), body);
+    put("/prices", PRICES);
+    put("/sellers", r#"{"invited_only": false}"#);
+    put("/listing", r#"{"city": "Bonn", "draft": true, "draft_access": "any_link"}"#);
+    put("/policy", "# Ours\nwaiting_list = { notify_only = true }\n[returns]\nuntil = 'end'\nbooking_fees_too = false");
+    let kinds = ["all_partners", "open_draft", "late_refunds", "waiting_list_only_notifies"];
+    assert_eq!(unsafe_kinds(&node, event), kinds);
+    until("the audit log names the choices", || {
+        let log = node.get("/v1/audit").to_string();
+        ["all partners may sell", "anybody with its ID", "refunds after the start; the waiting list only notifies"]
+            .iter()
+            .all(|choice| log.contains(&format!("unsafe choice: {choice}")))
+            .then_some(())
+    });
+
+    let listed = stdout_of(&mut ctl(&node, "safety")).unwrap();
+    for kind in kinds {
+        assert!(listed.contains(&format!("`onsale ctl safety fix {kind}`")), "{listed}");
+        stdout_of(&mut ctl(&node, &format!("safety fix {kind} --event {event}"))).unwrap();
+    }
+    assert_eq!(unsafe_kinds(&node, event), [""; 0]);
+    let policy = node.get(&format!("/v1/events/{event}/policy"))["source"].take();
+    assert!(["# Ours", "booking_fees_too = false"].iter().all(|it| policy.as_str().unwrap().contains(it)), "{policy}");
+    assert_eq!(node.get(&format!("/v1/events/{event}/listing"))["city"], "Bonn");
+}
