@@ -145,6 +145,7 @@ features! {
     5 Presale "A price list can have a presale, which holds back every public ticket type and season tickets.";
     5 AddOnDoors "An add-on's own door admits only the tickets whose entry rules name it.";
     5 EmptyConditions "An empty condition in a stored price list, such as `codes = []`, matches nobody.";
+    5 PartialDisputes "A dispute that is lost in part leaves used tickets valid, and the rest of their payment is kept.";
 }
 
 impl Feature {

@@ -312,7 +312,11 @@ impl Ledger {
                 // An advance was refunded outside the sale, and offsets later refunds. The part that none can offset is
                 // the organiser's loss: 20, for an advance of 50 with only 30 refundable or owed.
                 let refundable = if charge.disposition == ChargeDisposition::Pays { payment.refundable() } else { 0 };
-                let usable = charge.advance().min(refundable.saturating_add(charge.owed()));
+                let mut usable = charge.advance().min(refundable.saturating_add(charge.owed()));
+                // A season ticket's dispute can exceed the first event's share, and no refund need ever follow.
+                if charge.is_lost_in_part() && payment.spans_events() {
+                    usable = 0;
+                }
                 leg(Account::RefundsDue { provider }, usable, 0);
                 leg(Account::Organiser, charge.advance(), usable);
             }

@@ -211,15 +211,29 @@ impl Simulation {
             dispute.amount /= 5;
             *self.report.entry("dispute settled in part").or_default() += 1;
         }
-        // A lost dispute voids every ticket that the charge has paid for.
-        for at in 0..self.tickets.len() {
-            self.tickets[at].is_valid &=
-                dispute.stage != DisputeStage::Lost || !self.pays_for(order, self.tickets[at].ticket.order);
-        }
         self.provider.charges.entry(order).and_modify(|charge| charge.dispute = Some(dispute));
+        if dispute.stage == DisputeStage::Lost {
+            self.expect_loss(order);
+        }
         // The webhook that opened the dispute is delivered again after the one that closed it.
         for dispute in [dispute, opened] {
             self.notify(Service::RecordDispute { order, charge: *charge_name(), dispute });
+        }
+    }
+
+    /// A lost dispute voids every ticket that the charge pays for, unless one was used and some money is left.
+    fn expect_loss(&mut self, payment: OrderId) {
+        let is_funded = |at: &usize| self.tickets[*at].is_valid && self.pays_for(payment, self.tickets[*at].ticket.order);
+        let funded = Vec::from_iter((0..self.tickets.len()).filter(is_funded));
+        let paid_manually = self.sale.payment(payment).into_iter().flat_map(|it| &it.charges);
+        let paid_manually: i64 = paid_manually.flat_map(|it| &it.outside_refunds().manual).map(|it| it.1.amount).sum();
+        let stands = self.sale.has(Feature::PartialDisputes)
+            && self.provider.charges[&payment].remaining() > paid_manually
+            && funded.iter().any(|at| self.tickets[*at].has_entered);
+        *self.report.entry("used tickets outlast a dispute").or_default() += u64::from(stands);
+        for at in funded {
+            // The disputed money is a goodwill refund, so the model no longer knows what the ticket is worth.
+            (self.tickets[at].is_valid, self.tickets[at].paid) = (stands, None);
         }
     }
 

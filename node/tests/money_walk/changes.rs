@@ -139,10 +139,14 @@ pub fn outside_refund(walk: &mut Walk<'_>, is_full: bool) -> Result<()> {
     Ok(())
 }
 
-/// Settles a dispute for a fifth of the payment. The tickets are cancelled, and the rest is refunded.
+/// Settles a dispute for a fifth of the payment. If its tickets may have been used, they stay valid and the rest is
+/// kept. Otherwise they are cancelled, and the rest is refunded.
 pub fn partial_dispute(walk: &mut Walk<'_>) -> Result<()> {
     let (site, (order, payment, left)) = (walk.site, pick_payment(walk)?);
-    let lost = left / 5 / walk.price_step * walk.price_step;
+    // Beyond the first event's share, a season ticket's loss would be in no order's refunds.
+    let is_season = walk.seasons.contains(&order.id);
+    let most = if is_season { site.refundable(&order) } else { left };
+    let lost = (left / 5).min(most) / walk.price_step * walk.price_step;
     let mut related = walk.orders.iter().filter(|it| it.buyer == order.buyer);
     ensure!(
         lost > 0 && related.all(|it| site.get(it.event, &it.route())["kept"] == 0),
@@ -156,8 +160,15 @@ pub fn partial_dispute(walk: &mut Walk<'_>) -> Result<()> {
         site.provider.call("POST", &route, &json!(state)).unwrap();
         walk.await_provider(disputed);
     }
-    walk.paid[order.buyer] -= lost;
-    audit_loss(walk, &order);
+    let rows = site.provider.statement().unwrap();
+    let kept: i64 = rows.iter().filter(|row| row.payment == payment).map(|row| row.amount).sum();
+    if kept > 0 || is_season {
+        assert_eq!(kept, left - lost);
+        walk.audit();
+    } else {
+        walk.paid[order.buyer] -= lost;
+        audit_loss(walk, &order);
+    }
     Ok(())
 }
 

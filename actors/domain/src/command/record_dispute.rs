@@ -1,9 +1,12 @@
 //! `RecordDispute`: records a chargeback or its outcome.
 //!
 //! While a dispute is open, its tickets are blocked and its refunds wait. If it is lost, every order that the charge
-//! pays for is cancelled, and the buyer is refunded what they cost beyond the disputed amount.
+//! pays for is cancelled, and the buyer is refunded what they cost beyond the disputed amount. `partial` has the
+//! exception, for tickets that may have been used.
 //!
 //! A dispute's stage only advances, so webhooks may arrive twice and in any order.
+
+mod partial;
 
 use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
@@ -29,8 +32,7 @@ impl Sale {
         let is_decided = charge.is_disputed() && dispute.stage != DisputeStage::Open;
         if charge.dispute().is_some() && !is_decided {
             let is_late_win = dispute.stage == DisputeStage::Won
-                && charge.is_lost()
-                && charge.dispute().is_some_and(|lost| lost.amount == dispute.amount);
+                && charge.dispute().is_some_and(|it| it.stage == DisputeStage::Lost && it.amount == dispute.amount);
             if is_late_win && self.has(Feature::DisputeSettlement) {
                 // The seats may have been sold again, so only the money comes back.
                 self.change_charge(order, index, |charge| charge.outside_refunds_mut().reinstated = dispute.amount);
@@ -41,6 +43,9 @@ impl Sale {
         let pays = charge.disposition == ChargeDisposition::Pays;
         let is_fully_owed = charge.disposition == ChargeDisposition::Owed;
         let owed_before = charge.owed();
+        if self.sale_survives(order, index, dispute) {
+            return self.lose_in_part(order, index, dispute, changes);
+        }
         let record = self.orders.get(order);
         let is_orders_payment = record.is_some_and(|it| it.payment == name.reference);
         let settles_loss =

@@ -7,6 +7,7 @@
 mod debts;
 mod invoices;
 mod outside;
+mod partial_disputes;
 mod till;
 mod walk;
 

@@ -131,6 +131,7 @@ fn reverse_charge(d: &Draw<'_>) -> Option<()> {
         };
         return d.send(Service::RecordOutsideRefund { order, charge: charge(), refund });
     }
+    let amount = d.pick([amount, amount / 2])?;
     for stage in [DisputeStage::Open, d.pick([DisputeStage::Won, DisputeStage::Lost])?] {
         let dispute = Dispute { stage, amount, fee: 150 };
         d.send(Service::RecordDispute { order, charge: charge(), dispute })?;

@@ -194,7 +194,8 @@ fn charge_error(actual: &ProviderCharge, charge: Option<&Charge>, order: Option<
         let pays = charge.disposition == ChargeDisposition::Pays && order.is_some();
         let expects_money = pays || charge.unmatched() > 0;
         let is_right = if expects_money {
-            actual.remaining_amount() > 0 && actual.dispute.is_none()
+            let keeps_rest = charge.is_lost_in_part() && actual.remaining_amount() == actual.amount - charge.refunded();
+            actual.remaining_amount() > 0 && (actual.dispute.is_none() || keeps_rest)
         } else {
             actual.remaining_amount() == 0
         };

@@ -128,8 +128,9 @@ impl Charge {
         self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Open)
     }
 
+    /// Returns whether a lost dispute has ended the charge, so that it pays for nothing.
     pub fn is_lost(&self) -> bool {
-        self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Lost)
+        self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Lost) && !self.is_lost_in_part()
     }
 
     fn schedule_partial_refund(&mut self, amount: i64, at_ms: u64) {

@@ -21,6 +21,8 @@ pub struct OutsideRefunds {
     pub of_dispute: i64,
     /// The money of a lost dispute that came back, because it was won after all.
     pub reinstated: i64,
+    /// The dispute was lost in part and the sale stands, so its money counts as one of these refunds.
+    pub includes_dispute: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -45,7 +47,7 @@ pub enum OutsideKind {
     Recorded,
 }
 
-stored!(OutsideRefunds: refunds manual withdrawn offset of_dispute reinstated);
+stored!(OutsideRefunds: [490: 1 includes_dispute] refunds manual withdrawn offset of_dispute reinstated);
 stored!(OutsideRefund: reference amount kind has_failed);
 stored!(OutsideKind: 1 Refund, 2 Reversal, 3 Unspecified, 4 Recorded);
 
@@ -56,6 +58,7 @@ static NONE: OutsideRefunds = OutsideRefunds {
     offset: 0,
     of_dispute: 0,
     reinstated: 0,
+    includes_dispute: false,
 };
 
 impl OutsideRefunds {
@@ -95,7 +98,9 @@ impl Charge {
         let refunds = self.outside_refunds().effective();
         let same = refunds.filter(|it| match it.kind {
             OutsideKind::Reversal => true,
-            OutsideKind::Unspecified => self.is_lost() && [it.amount, total].contains(&dispute.amount),
+            OutsideKind::Unspecified => {
+                dispute.stage == DisputeStage::Lost && [it.amount, total].contains(&dispute.amount)
+            }
             OutsideKind::Refund | OutsideKind::Recorded => false,
         });
         sum(same.map(|it| it.amount)).min(dispute.amount)
@@ -108,7 +113,24 @@ impl Charge {
 
     /// Returns the disputed amount, less what is counted as a refund.
     pub fn disputed(&self) -> i64 {
+        if self.is_lost_in_part() { 0 } else { self.dispute_beyond_refunds() }
+    }
+
+    /// Returns the part of the dispute that was not reported as a refund first.
+    fn dispute_beyond_refunds(&self) -> i64 {
         self.dispute().map_or(0, |it| it.amount.saturating_sub(self.outside_refunds().of_dispute))
+    }
+
+    /// Returns whether a lost dispute counts as a partial refund. The rest of the charge still pays for its tickets.
+    pub fn is_lost_in_part(&self) -> bool {
+        self.outside_refunds().includes_dispute
+    }
+
+    /// Stores a lost dispute as an advance, which first replaces the refunds that are still owed.
+    pub(crate) fn lose_in_part(&mut self, dispute: Dispute, at_ms: u64) {
+        self.set_dispute(dispute);
+        self.outside_refunds_mut().includes_dispute = true;
+        self.offset_owed(true, at_ms);
     }
 
     /// Stores a dispute, without counting money twice that is also reported as a refund. Winning it undoes its
@@ -145,7 +167,8 @@ impl Charge {
         let outside = self.outside_refunds();
         let executed = outside.withdrawn.iter().filter(|it| it.is_done);
         let late = executed.map(|it| it.amount);
-        sum(outside.effective().map(|it| it.amount).chain(late)).saturating_sub(self.counted_by_dispute())
+        let dispute = self.is_lost_in_part().then(|| self.dispute_beyond_refunds());
+        sum(outside.effective().map(|it| it.amount).chain(late).chain(dispute)).saturating_sub(self.counted_by_dispute())
     }
 
     /// Returns the part of `refunded` that did not go through the provider.

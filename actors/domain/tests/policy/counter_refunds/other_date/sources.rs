@@ -103,9 +103,23 @@ fn open_dispute_blocks_the_new_order_until_it_is_won() {
 }
 
 #[test]
+fn partial_chargeback_pays_nothing_for_a_ticket_of_another_date() {
+    let (mut dates, paid) = moving_on();
+    dates.settle();
+    for stage in [DisputeStage::Open, DisputeStage::Lost] {
+        dates.run(OLD, dispute_of(paid, stage, 3_000));
+        dates.settle();
+    }
+    // The two exchange fees bear 4.00 of it.
+    assert_eq!((dates.shops[OLD].owed(paid), dates.shops[2].sale.refundable(LAST_ORDER)), (0, Ok(7_700)));
+    cancel(&mut dates, 2);
+    assert_eq!((dates.shops[OLD].owed(paid), dates.money()), (7_300, [400, 0]));
+}
+
+#[test]
 fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
     for (hops_before_opening, hops_before_loss) in [(0, 0), (0, 1), (0, 2), (1, 2), (2, 2)] {
-        for (is_opened, lost, rest) in [(true, 9_300, 0), (false, 9_300, 0), (true, 1_500, 7_600)] {
+        for (is_opened, lost, is_partial) in [(true, 9_300, false), (false, 9_300, false), (true, 1_500, true)] {
             let (mut dates, paid) = moving_on();
             dates.settle();
             let refund = |dates: &mut Dates, amount| {
@@ -127,12 +141,15 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
             dates.run(OLD, dispute_of(paid, DisputeStage::Lost, lost));
             dates.settle();
 
-            // The payment's own order shows the refund of what was not disputed, less its exchange fee of 2.00.
+            // After a partial loss the ticket stays valid, and the buyer gets the 20.00 once: 5.00 of it as a refund.
+            // An event that has not heard of that refund yet first gives up its exchange fee for the dispute.
+            let fees = [1, 0].map(|hops| if hops_before_loss <= hops { 200 } else { 0 });
+            let partial = ([fees[0], fees[1], 3_400], 500 + fees[0] + fees[1], vec![0, 0, 1]);
             let orders = [(OLD, paid), (NEW, NEW_ORDER), (2, LAST_ORDER)];
             let refunded = orders.map(|(at, it)| dates.shops[at].sale.after_sale_record(it).unwrap().returned);
             assert_eq!(
-                (refunded, dates.shops[OLD].owed(paid)),
-                ([rest, 0, 1_400], rest),
+                (refunded, dates.shops[OLD].owed(paid), dates.sold()),
+                if is_partial { partial } else { ([0, 0, 1_400], 0, vec![0; 3]) },
                 "{hops_before_opening} {hops_before_loss} {is_opened} {lost}"
             );
         }
