@@ -9,6 +9,8 @@ use crate::Output;
 const AMOUNTS: &[&str] = &[
     "counter_cash",
     "in_own_accounts",
+    "share",
+    "paid",
     "transfer_refunds_total",
     "net",
     "gross",

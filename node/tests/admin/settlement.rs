@@ -6,7 +6,7 @@
 use serde_json::{Value, json};
 
 use crate::admin::client::{ApiCall, until};
-use crate::admin::matrix::fixture::{OPERA, TestNode, id, id_text};
+use crate::admin::matrix::fixture::{OPERA, PRICES, TestNode, id, id_text};
 use crate::support::program::{as_operator, stdout_of};
 
 /// An event with one counter order of 60.00.
@@ -26,12 +26,16 @@ impl Counter {
     fn sell_in(node: TestNode, event: u64) -> Counter {
         node.put_on_sale(event);
         let mut counter = Counter { node, event: format!("/v1/events/{event}"), order: String::new() };
-        let lines = json!({ "lines": [{ "quantity": 2, "category": 0 }] });
-        let cart = counter.post("counter/holds", lines);
-        let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
-        let sold = counter.post("counter/orders", order);
-        counter.order = format!("orders/{}", sold["order_id"].as_str().unwrap());
+        counter.buy();
         counter
+    }
+
+    fn buy(&mut self) {
+        let lines = json!({ "lines": [{ "quantity": 2, "category": 0 }] });
+        let cart = self.post("counter/holds", lines);
+        let order = json!({ "hold_id": cart["hold_id"], "payment_reference": "cash" });
+        let sold = self.post("counter/orders", order);
+        self.order = format!("orders/{}", sold["order_id"].as_str().unwrap());
     }
 
     /// Returns a path below the event. `ORDER` in `tail` stands for the order's path.
@@ -85,6 +89,21 @@ fn counter_cash_is_handed_in_or_kept() {
     counter.post("ledger/transfers", json!({ "kind": "counter_cash_kept", "amount": "40", "reference": "May" }));
     assert_eq!(payout(), [2_000, 0, 2_000]);
     assert_eq!(counter.get("ledger/movements?partner_id=0")["tickets"], 2);
+}
+
+#[test]
+fn organiser_keeps_its_tax_and_a_payment_leaves_its_share_alone() {
+    let mut counter = Counter::sell();
+    let prices = format!("tax = 20\n{PRICES}");
+    counter.node.call_ok("PUT", &counter.path("prices"), &prices);
+    counter.buy();
+    let payout = || {
+        let settlement = counter.get("ledger/settlement");
+        ["share", "tax", "paid", "net"].map(|field| settlement["payouts"][0][field].clone())
+    };
+    assert_eq!(payout(), [11_000, 1_000, 0, 0]);
+    counter.post("ledger/transfers", json!({ "kind": "organiser_paid_in", "amount": "28", "reference": "May" }));
+    assert_eq!(payout(), [11_000, 1_000, -2_800, 2_800]);
 }
 
 #[test]

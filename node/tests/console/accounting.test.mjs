@@ -113,13 +113,13 @@ test("an organiser reports on a series, a period and two currencies, without tes
   await inspect(chinese, "accounting-zh");
 });
 
-test("an operator records that an organiser has paid the tax and fees in its till", async (t) => {
+test("an operator records that an organiser has paid the fees in its till", async (t) => {
   const event = await create("Matinee", "EUR", 50);
   await sell(event);
   const page = await tab(t);
   await go(page, `#/accounting?events=${event}`);
   await press(page, "Show open payouts");
-  await page.getByText("Organiser pays €25.90").waitFor();
+  await page.getByText("Organiser pays €10.00").waitFor();
   await inspect(page, "open-payouts");
   await go(page, `#/events/${event}/reports?report=settlement`);
   await inspect(page, "payouts");

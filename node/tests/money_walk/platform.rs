@@ -26,7 +26,6 @@ const OPERA: Party = "Opera";
 const CLUB: Party = "Club";
 const PLATFORM: Party = "platform";
 const RESELLER: Party = "reseller";
-const TAX_OFFICE: Party = "tax office";
 
 /// What a ticket costs: 100.00, 7.00 of tax and the platform's fee of 3.00.
 const TICKET: i64 = 11_000;
@@ -129,9 +128,8 @@ impl Walk<'_> {
     fn share_out(&mut self, order: &Order, tickets: i64) {
         let commission = if order.seller == Seller::Reseller { 1_000 } else { 0 };
         let organiser = self.events[order.event].organiser;
-        for (party, share) in
-            [(organiser, 10_000 - commission), (RESELLER, commission), (TAX_OFFICE, 700), (PLATFORM, 300)]
-        {
+        // The organiser has invoiced the tax, and keeps it.
+        for (party, share) in [(organiser, 10_700 - commission), (RESELLER, commission), (PLATFORM, 300)] {
             self.earned.add(party, share * tickets);
         }
     }

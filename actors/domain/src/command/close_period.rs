@@ -1,6 +1,9 @@
 //! `ClosePeriod`: ends a settlement period. Postings carry log time, so no later posting can fall into it.
 
+use std::sync::Arc;
+
 use super::service::{SeatsResult, check_len, no_seats};
+use crate::features::Feature;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -29,6 +32,9 @@ impl Sale {
         check_len(closed.len(), PERIODS_MAX)?;
 
         self.changing = true;
+        if self.has(Feature::OrganiserTax) && self.extensions.holders.untaxed_until_ms.is_none() {
+            Arc::make_mut(&mut self.extensions.holders).untaxed_until_ms = Some(closed_until_ms);
+        }
         self.after_sale.header.closed_ms.push(until_ms);
         no_seats()
     }

@@ -71,7 +71,7 @@ impl Sale {
     pub(super) fn reset_holders(&mut self) {
         let holders = Arc::make_mut(&mut self.extensions.holders);
         holders.records.retain(|it| it.is_override);
-        holders.closed_ms = 0;
+        (holders.closed_ms, holders.untaxed_until_ms) = (0, None);
         self.derive_all();
     }
 

@@ -6,6 +6,7 @@
 //! A ledger account keeps its first holder for good. The money of any other holder moves to an account of its own.
 
 use super::{Account, Cause, Currency, Custodian, HolderId, Ledger, Leg, Posting};
+use crate::features::Feature;
 use crate::orders::{Charge, Payment};
 use crate::price::{ShortString, prorate, sum};
 use crate::sale::Sale;
@@ -16,6 +17,8 @@ pub struct Holders {
     pub records: Vec<Holding>,
     /// The end of the periods that were closed before the first record. They keep the payouts that they had.
     pub closed_ms: u64,
+    /// The end of the periods that were closed before `Feature::OrganiserTax`. The first later close records it.
+    pub untaxed_until_ms: Option<u64>,
 }
 
 /// The holder of one account.
@@ -42,7 +45,7 @@ pub struct PlatformFee {
     pub step: i64,
 }
 
-stored!(Holders: records closed_ms);
+stored!(Holders: [491: 1 untaxed_until_ms] records closed_ms);
 stored!(Holding: provider iban organiser fee from_ms is_override);
 stored!(PlatformFee: basis_points fixed step);
 
@@ -215,6 +218,13 @@ impl Ledger {
 }
 
 impl Sale {
+    /// Returns whether the payouts of a period leave the tax with the organiser, which is the seller on the invoices.
+    pub fn organiser_keeps_tax(&self, period_end_ms: u64) -> bool {
+        let last_closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
+        let from_ms = self.extensions.holders.untaxed_until_ms.unwrap_or(last_closed_ms);
+        self.has(Feature::OrganiserTax) && period_end_ms > from_ms
+    }
+
     /// Credits the organiser with a change in the unspent value of its gift cards, after the next posting.
     pub(crate) fn draft_gift_card_cover(&mut self, amount: i64) {
         if amount != 0 {

@@ -146,3 +146,18 @@ fn reseller_is_asked_only_for_the_refunds_that_the_ledger_credits_to_it() {
     let held = [PARTNER, PartnerId(0)].map(|partner| balance(&shop, Account::Partner { partner }));
     assert_eq!(held, [10_000, -10_000]);
 }
+
+#[test]
+fn period_that_was_closed_before_organisers_kept_their_tax_does_not_change() {
+    let mut shop = Shop::at_level(onsale_domain::Feature::OrganiserTax.level() - 1, PRICES, "");
+    let close = |shop: &mut Shop| {
+        shop.now_ms += 1;
+        shop.run(Service::ClosePeriod { until_ms: 0 });
+        shop.now_ms
+    };
+    let old = close(&mut shop);
+    shop.sale.raise_level(NEWEST_LEVEL);
+    assert_eq!([old, u64::MAX].map(|it| shop.sale.organiser_keeps_tax(it)), [false, true]);
+    let ends = [old, close(&mut shop), close(&mut shop)];
+    assert_eq!(ends.map(|it| shop.sale.organiser_keeps_tax(it)), [false, true, true]);
+}

@@ -22,7 +22,7 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         "accounts": accounts,
         "parties": total("parties", "account currency", SUMS),
         "partners": total("partners", "account name currency", PARTNER_SUMS),
-        "payouts": total("payouts", "organiser currency", "owed counter_cash in_own_accounts net"),
+        "payouts": total("payouts", "organiser currency", "share tax paid owed counter_cash in_own_accounts net"),
         "debts": total("debts", "organiser kind currency", "count amount"),
     });
     // Only the tables get a total per currency, and each event's title and local times.
@@ -55,7 +55,7 @@ pub(crate) fn combine(events: &[Value], catalogue: &Catalogue) -> Output {
         ("partners", partner_columns.as_str(), "Sales by partner. Here, a positive amount is owed by the partner:"),
         (
             "payouts",
-            "organiser owed counter_cash in_own_accounts net",
+            "organiser share tax paid counter_cash in_own_accounts net",
             "Payouts, if each organiser keeps what it holds. A negative net is due from the organiser:",
         ),
         ("debts", "organiser kind count amount", "Still to be paid to buyers (see `money owed EVENT`):"),

@@ -4,7 +4,7 @@ use anyhow::{Result, ensure};
 use serde_json::{Value, json};
 
 use super::site::{account, text};
-use super::{Amounts, CLUB, Event, OPERA, PLATFORM, Party, RESELLER, TAX_OFFICE, TOUR, Walk};
+use super::{Amounts, CLUB, Event, OPERA, PLATFORM, Party, RESELLER, TOUR, Walk};
 use crate::admin::client::until;
 use crate::admin::matrix::fixture::{id_text, now_ms, rfc3339};
 use crate::money_walk::site::{BANK, decimal, eventually};
@@ -110,7 +110,6 @@ impl Walk<'_> {
     fn pay_out(&mut self, event: Event, party: Party, amount: i64) {
         let entry = match party {
             RESELLER => json!({ "kind": "partner_paid", "partner_id": 2 }),
-            TAX_OFFICE => json!({ "kind": "tax_paid", "rate": "7" }),
             _ => json!({ "kind": "organiser_paid", "organiser": party }),
         };
         self.record(event, amount, entry);
@@ -124,10 +123,8 @@ impl Walk<'_> {
             let organiser = [OPERA, CLUB].into_iter().find(|it| row["organiser"] == *it);
             payouts.add(organiser.unwrap(), row["net"].as_i64().unwrap());
         }
-        for (party, account) in [(RESELLER, "partner:2"), (TAX_OFFICE, "tax:7")] {
-            for row in rows(&settlement["parties"]).iter().filter(|it| it["account"] == account) {
-                payouts.add(party, row["owed"].as_i64().unwrap());
-            }
+        for row in rows(&settlement["parties"]).iter().filter(|it| it["account"] == "partner:2") {
+            payouts.add(RESELLER, row["owed"].as_i64().unwrap());
         }
         payouts
     }

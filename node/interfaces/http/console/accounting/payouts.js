@@ -8,7 +8,7 @@ import { table } from "../table.js";
 import { money, plainAmount, t } from "../text.js";
 import { balanceText, partnersCard } from "./partners.js";
 
-const AMOUNTS = /** @type {const} */ (["owed", "counter_cash", "in_own_accounts"]);
+const AMOUNTS = /** @type {const} */ (["share", "tax", "counter_cash", "in_own_accounts", "paid"]);
 const REQUESTS_AT_ONCE = 4;
 
 /** @param {Api["Payout"]} payout */
@@ -31,7 +31,8 @@ function payoutsTable(settlements, action) {
     else sums.set(key, { ...payout });
   }
   const accounts = [...new Set(settlements.flatMap((it) => it.unknown_holders ?? []))].join(", ");
-  const headings = [t("accounting.organiser"), ...[...AMOUNTS, "net"].map((name) => `#${t(`payouts.${name}`)}`)];
+  const columns = ["owed", ...AMOUNTS.slice(1), "net"];
+  const headings = [t("accounting.organiser"), ...columns.map((name) => `#${t(`payouts.${name}`)}`)];
   const rows = [...sums.values()].map((payout) => [
     payout.organiser || t("account.organiser"),
     ...AMOUNTS.map((name) => money(payout[name], payout)),

@@ -105,6 +105,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
             ("An email or SMS that failed is retried without delaying other orders.", |sale, _| notifies(sale)),
         ],
         PartialDisputes => when(|sale, _| sale.payment_slot_count() > 0),
+        OrganiserTax => when(|sale, entry| !entry.organiser.is_empty() && sale.price_list().is_some()),
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }

@@ -52,8 +52,10 @@ impl Admin {
         let (from_ms, until_ms) = period.bounds()?;
         let unknown_holders = self.record_holders(event_id).await?;
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
-        let holders = self.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;
         let end_ms = until_ms.unwrap_or(u64::MAX);
+        let read = self
+            .query(event_id, move |sale, _| (Arc::clone(&sale.extensions().holders), sale.organiser_keeps_tax(end_ms)));
+        let (holders, organiser_keeps_tax) = read.await?;
         let from_ms = from_ms.or(closed_ms.iter().copied().rfind(|closed| *closed < end_ms));
         let (map, event) = (self.map(), self.event_entry(event_id)?);
         let mut organisers = Vec::from_iter(event.details.past.iter().map(|it| (it.until_ms, it.organiser.clone())));
@@ -68,6 +70,7 @@ impl Admin {
             partners: map.partners.values().map(|it| (it.id, it.name.clone())).collect(),
             organisers,
             holders,
+            organiser_keeps_tax,
         };
         let period_ms = from_ms.unwrap_or(0)..end_ms;
         let replica = self.replica(event_id)?;

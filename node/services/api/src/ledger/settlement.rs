@@ -1,7 +1,7 @@
 //! Derives who owes whom from a ledger's balances and the holders of its accounts. Amounts are in minor units.
 //!
-//! An organiser's own agents settle with it, and everybody else with the platform. An organiser is paid its share, less
-//! what it and its agents already hold.
+//! An organiser's own agents settle with it, and everybody else with the platform. An organiser is paid its share and
+//! the tax that it has invoiced, less what it and its agents already hold.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use onsale_domain::ids::PartnerId;
 use onsale_domain::ledger::holders::Holders;
-use onsale_domain::ledger::{Account, Cause, Custodian, HolderId, Ledger};
+use onsale_domain::ledger::{Account, Cause, Custodian, HolderId, Ledger, Posting};
 use onsale_domain::till::{HOUSE_BOX_OFFICE, counter_of};
 
 use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
@@ -25,6 +25,8 @@ pub struct Parties {
     /// The event's organisers, each with the time until which it owns the postings. Oldest first.
     pub organisers: Vec<(u64, String)>,
     pub holders: Arc<Holders>,
+    /// The result of `Sale::organiser_keeps_tax` for the period.
+    pub organiser_keeps_tax: bool,
 }
 
 /// What an account is owed: from before a period, and from each kind of posting within it.
@@ -34,6 +36,18 @@ struct PeriodSums {
     sold: i64,
     returned: i64,
     transferred: i64,
+    /// The payouts that have lowered it, in any period.
+    paid: i64,
+}
+
+/// What an organiser is owed and holds, in one currency.
+#[derive(Default)]
+struct OrganiserSums {
+    balance: i64,
+    tax: i64,
+    paid: i64,
+    cash: i64,
+    held: i64,
 }
 
 /// The parts of a [`Settlement`](crate::responses::Settlement) that follow from the ledger.
@@ -59,6 +73,7 @@ impl Parties {
                 };
                 let organiser = match account {
                     Account::Organiser => Some(owner),
+                    Account::Tax { .. } => Some(owner).filter(|it| self.organiser_keeps_tax && !it.is_empty()),
                     Account::Partner { partner } if partner.0 == 0 => Some(owner),
                     Account::Partner { partner } => self.agents.get(&partner).map(String::as_str),
                     _ => account.custodian().and_then(|at| *holders.get(at as usize)?),
@@ -66,6 +81,9 @@ impl Parties {
                 // Within a currency, parties sort first.
                 let key = (leg.currency, !is_party(account), account, organiser);
                 let sums = owed.entry(key).or_default();
+                if account == Account::Organiser && is_payout(posting) {
+                    sums.paid = sums.paid.wrapping_add(leg.amount);
+                }
                 let sum = match posting.cause {
                     _ if posting.at_ms < period_ms.start => &mut sums.before,
                     Cause::Return | Cause::Refund | Cause::Dispute => &mut sums.returned,
@@ -77,15 +95,15 @@ impl Parties {
             }
         }
         let (mut accounts, mut parties) = (Vec::new(), Vec::new());
-        // What each organiser is owed, and what it holds at its counter or agents and in its own accounts.
-        let mut payouts: BTreeMap<_, [i64; 3]> = BTreeMap::new();
+        let mut payouts: BTreeMap<_, OrganiserSums> = BTreeMap::new();
         for ((currency, _, account, organiser), sums) in owed {
             let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
             let owed = columns.into_iter().fold(0, i64::wrapping_add);
             if let Some(organiser) = organiser {
-                let [share, cash, held] = payouts.entry((currency, organiser)).or_default();
+                let OrganiserSums { balance, tax, paid, cash, held } = payouts.entry((currency, organiser)).or_default();
                 match account {
-                    Account::Organiser => *share = owed,
+                    Account::Organiser => (*balance, *paid) = (owed, sums.paid),
+                    Account::Tax { .. } => *tax = tax.wrapping_add(owed),
                     Account::Partner { .. } => *cash = cash.wrapping_sub(owed),
                     // Refunds that are due and unmatched money are credits, so the holder keeps enough to pay them.
                     _ => *held = held.wrapping_sub(owed),
@@ -111,14 +129,20 @@ impl Parties {
             }
             accounts.push(row);
         }
-        let payouts = payouts.into_iter().map(|((currency, organiser), [owed, cash, held])| Payout {
-            organiser: organiser.into(),
-            currency: currency_name(currency),
-            owed,
-            decimals: onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
-            counter_cash: cash,
-            in_own_accounts: held,
-            net: owed.wrapping_sub(cash).wrapping_sub(held),
+        let payouts = payouts.into_iter().map(|((currency, organiser), sums)| {
+            let owed = sums.balance.wrapping_add(sums.tax);
+            Payout {
+                organiser: organiser.into(),
+                currency: currency_name(currency),
+                share: sums.balance.wrapping_add(sums.paid),
+                tax: sums.tax,
+                paid: sums.paid,
+                owed,
+                decimals: onsale_units::currency::exponent(&currency_name(currency)).unwrap_or(0),
+                counter_cash: sums.cash,
+                in_own_accounts: sums.held,
+                net: owed.wrapping_sub(sums.cash).wrapping_sub(sums.held),
+            }
         });
         SettledAccounts { accounts, parties, payouts: payouts.collect() }
     }
@@ -137,6 +161,13 @@ impl Parties {
         });
         holders.collect()
     }
+}
+
+/// Returns whether a posting only moves money between the organiser and the platform's bank or the counter.
+fn is_payout(posting: &Posting) -> bool {
+    let counter = Account::Partner { partner: PartnerId(0) };
+    posting.cause == Cause::Transfer
+        && posting.legs.iter().all(|leg| [Account::Organiser, Account::Bank, counter].contains(&leg.account))
 }
 
 /// Returns whether the account belongs to somebody with whom the platform settles.

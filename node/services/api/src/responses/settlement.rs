@@ -56,6 +56,13 @@ pub struct PartnerAmounts {
 pub struct Payout {
     pub organiser: String,
     pub currency: String,
+    /// What the organiser has earned, without tax, fees and commission.
+    pub share: i64,
+    /// The tax on its sales. It is the seller on their invoices, so it pays the tax office itself.
+    pub tax: i64,
+    /// The recorded payouts and counter cash that it has kept, less what it has paid in.
+    pub paid: i64,
+    /// `share` and `tax`, less `paid`.
     pub owed: i64,
     /// Counter takings, less refunds, that have not been settled.
     pub counter_cash: i64,
