@@ -252,8 +252,8 @@ rejections! {
     94 TooMuchToKeep { max: u32 => a }
         UsedUp Never "a text or list would exceed the event's storage limit";
     95 TicketGivenAway
-        Conflict Never "a ticket in the order was transferred to someone else: specify which tickets you \
-             mean";
+        Conflict Never "a ticket in the order was transferred or offered to someone else: specify which tickets you \
+             mean, or recall the gift";
     /// `from_ms` is when the section's next batch goes on sale in this channel, or 0 if there is none.
     96 SectionNotOnSale { section: u16 => section, from_ms: u64 => a }
         Conflict WithOtherSeats "the section is not on sale now, or not in this channel";

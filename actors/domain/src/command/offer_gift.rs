@@ -3,6 +3,8 @@
 use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
+use crate::after_sale::CodeChange;
+use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::policy::TransferPolicy;
 use crate::rejection::Rejection;
@@ -10,7 +12,7 @@ use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
 
 impl Sale {
-    /// Replaces any earlier offer of the ticket.
+    /// Replaces any earlier offer of the ticket, as a gift or for resale.
     pub(super) fn offer_gift(
         &mut self,
         partner: PartnerId,
@@ -25,6 +27,11 @@ impl Sale {
 
         self.changing = true;
         self.remove_invitee(ticket.number);
+        if self.has(Feature::GiftOrResale) && self.is_on_resale(ticket.number) {
+            let records = &mut self.after_sale.ticket_records;
+            records.update(ticket.number, |record| (record.offer, record.recipient) = (None, None));
+            self.reissue(&ticket, CodeChange::Withdrawn);
+        }
         let origin = Origin::Recipient { order, place };
         let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
         let records = &mut self.after_sale.ticket_records;

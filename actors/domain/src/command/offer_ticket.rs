@@ -76,6 +76,9 @@ impl Sale {
         let now_ms = now_ms.max(self.now_ms);
         self.check_on_sale(SaleAction::Resale, [self.ticket_class(ticket)], now_ms)?;
         self.check_unused(ticket.order, &[*ticket])?;
+        if self.has(Feature::GiftOrResale) && self.gift(ticket.number).is_some_and(|gift| gift.is_pending) {
+            return Err(Rejection::TicketGivenAway);
+        }
         if !self.has(Feature::ResaleLimits) {
             return Ok(());
         }
@@ -150,6 +153,10 @@ impl Sale {
             paid.price = self.round_down_to_step(ticket.order, paid.price);
         }
         Ok((priced, paid))
+    }
+
+    pub(super) fn is_on_resale(&self, ticket: TicketNumber) -> bool {
+        self.ticket_record(ticket).is_some_and(|record| record.offer.is_some())
     }
 
     /// Returns whether a buyer's order (the offer's `taker`) is paying for a ticket on offer.

@@ -42,7 +42,9 @@ impl Sale {
                     Err(Rejection::NotReturnable { .. }) => false,
                     Err(_) => exchange(&[]).is_ok(),
                 },
-            can_give: may_transfer(TransferPolicy::Gift) && self.ticket_ends_ms(ticket).is_none_or(|end| now_ms < end),
+            can_give: may_transfer(TransferPolicy::Gift)
+                && !self.is_on_resale(ticket.number)
+                && self.ticket_ends_ms(ticket).is_none_or(|end| now_ms < end),
             can_resell: is_independent
                 && ticket.kind.is_some()
                 && may_transfer(TransferPolicy::FaceValue)

@@ -1,12 +1,13 @@
 //! Tests gifts that are offered, accepted, recalled and given back.
 
 use onsale_domain::TicketNumber;
+use onsale_domain::after_sale::Deal;
 use onsale_domain::command::Service;
 use onsale_domain::ids::OrderId;
 use onsale_domain::rejection::Rejection;
 
 use crate::policy::contacts::email;
-use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PRICES, START_MS, Shop};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop};
 use crate::policy::vault::named;
 
 const FIRST: TicketNumber = TicketNumber { order: 0, place: 0 };
@@ -121,4 +122,37 @@ fn only_gifts_after_the_upgrade_change_the_number() {
     end(&mut shop, order, false).unwrap();
     shop.sale.raise_level(NEWEST_LEVEL);
     assert_eq!(shop.sale.number_generation(FIRST), 2);
+}
+
+fn resellable(level: u32) -> (Shop, OrderId) {
+    let mut shop = Shop::at_level(level, PRICES, "notifications = 'mail'\ntransfer = 'free'");
+    let order = shop.buy(1, "");
+    (shop, order)
+}
+
+#[test]
+fn ticket_is_never_both_a_gift_and_a_resale_offer() {
+    let (mut shop, order) = resellable(NEWEST_LEVEL);
+    let resell = Service::OfferTicket { order, place: 0, price: Some(5_000) };
+    let actions = |shop: &Shop| shop.sale.ticket_actions(&shop.sale.ticket(FIRST).unwrap(), PARTNER, shop.now_ms);
+    offer(&mut shop, order, "Bob");
+    assert!(!actions(&shop).can_resell);
+    assert_eq!(shop.apply(resell.clone()), Err(Rejection::TicketGivenAway));
+
+    end(&mut shop, order, true).unwrap();
+    shop.run(resell);
+    assert!(!actions(&shop).can_give);
+    offer(&mut shop, order, "Bob");
+    assert_eq!(shop.sale.ticket_record(FIRST).unwrap().offer, None);
+    assert!(shop.sale.valid_ticket(FIRST, 2).is_ok());
+}
+
+#[test]
+fn resale_offer_that_an_earlier_release_made_beside_a_gift_cannot_be_bought() {
+    let (mut shop, order) = resellable(onsale_domain::Feature::GiftOrResale.level() - 1);
+    let gift = offer(&mut shop, order, "Bob");
+    shop.run(Service::OfferTicket { order, place: 0, price: Some(5_000) });
+    shop.sale.raise_level(NEWEST_LEVEL);
+    assert_eq!(shop.deal(Deal::Resale { ticket: FIRST, price: 5_000 }, 0), Err(Rejection::TicketGivenAway));
+    shop.run(accept(order, gift));
 }
