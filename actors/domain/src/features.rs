@@ -148,6 +148,7 @@ features! {
     5 PartialDisputes "A dispute that is lost in part leaves used tickets valid, and the rest of their payment is kept.";
     5 OrganiserTax "The tax on an organiser's sales is part of its payout, and closed periods keep theirs.";
     5 GiftOrResale "A ticket is not resold while it is offered as a gift, and offering it as one withdraws its resale.";
+    5 RepeatedGoodwill "A goodwill refund is refused if its order got the same amount within a day, unless that is meant.";
 }
 
 impl Feature {

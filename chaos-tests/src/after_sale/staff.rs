@@ -42,7 +42,7 @@ impl Simulation {
         let (order, _) = self.order_and_place(at);
         let max = self.sale.refundable(order).unwrap_or(0);
         let amount = [100, max, max + 100][self.rng.random_range(0..3)];
-        let succeeded = self.apply_service(Service::RefundAmount { order, amount });
+        let succeeded = self.apply_service(Service::RefundAmount { order, amount, refuses_repeat: false });
         let is_allowed = (1..=max).contains(&amount);
         self.expect_eq("whether an amount is refunded", succeeded, is_allowed);
         if succeeded {

@@ -90,6 +90,9 @@ pub enum Returns {
         /// Reason for the refund, which is stored encrypted with the order.
         #[arg(long)]
         reason: String,
+        /// Refund the amount although the order has already got it within the last 24 hours.
+        #[arg(long)]
+        repeat: bool,
     },
     /// Cancel an order's tickets without a refund.
     Void {
@@ -252,8 +255,12 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             let body = json!({ "places": places, "reason": reason });
             return change_order(event, &order, "refund", body, "refund accepted");
         }
-        Returns::Goodwill { event, order, amount, reason } => {
-            let body = json!({ "amount": amount, "reason": reason });
+        Returns::Goodwill { event, order, amount, reason, repeat } => {
+            let mut body = json!({ "amount": amount, "reason": reason });
+            // Nodes of 0.4 refuse the field.
+            if repeat {
+                body["repeat"] = true.into();
+            }
             return change_order(event, &order, "goodwill", body, "refund accepted");
         }
         Returns::Void { event, order, places, reason } => {

@@ -156,6 +156,18 @@ fn goodwill_keeps_the_tickets_and_is_paid_once() {
 }
 
 #[test]
+fn goodwill_is_repeated_only_on_request() {
+    let counter = Counter::sell();
+    let mut goodwill = json!({ "amount": "10", "reason": "late start" });
+    counter.post("ORDER/goodwill", goodwill.clone());
+    counter.assert_error("ORDER/goodwill", goodwill.clone(), "already got a refund");
+    assert_eq!(counter.get("ORDER")["returned"], 1_000);
+    goodwill["repeat"] = true.into();
+    counter.post("ORDER/goodwill", goodwill);
+    assert_eq!(counter.get("ORDER")["returned"], 2_000);
+}
+
+#[test]
 fn order_lists_each_refund_with_its_seat_and_note() {
     let counter = Counter::sell();
     let seat = counter.get("ORDER")["tickets"][1]["place"].clone();

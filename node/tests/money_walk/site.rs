@@ -130,7 +130,7 @@ impl Site {
 
     /// Refunds an amount without cancelling any ticket.
     pub fn goodwill(&self, order: &Order, amount: i64) -> anyhow::Result<Value> {
-        let body = json!({ "amount": decimal(amount), "reason": "complaint" });
+        let body = json!({ "amount": decimal(amount), "reason": "complaint", "repeat": true });
         self.post(order.event, &format!("{}/goodwill", order.route()), body)
     }
 }

@@ -7,7 +7,7 @@
 //! resold ticket. Amounts must be multiples of the price list's *step*, to which `round_down_to_step` rounds down.
 
 use super::service::{SeatsResult, check_len, no_seats};
-use crate::after_sale::{Fund, ReversalReason};
+use crate::after_sale::{Fund, Reversal, ReversalReason};
 use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::ledger::Cause;
@@ -16,6 +16,8 @@ use crate::sale::Sale;
 
 /// The most goodwill refunds of one order.
 const REFUNDS_MAX: usize = 50;
+/// For this long, a refund of the same amount is taken for a retry that has lost its idempotency key.
+const REPEAT_MS: u64 = 86_400_000;
 
 impl Sale {
     /// Returns the most that `RefundAmount` can refund.
@@ -36,8 +38,16 @@ impl Sale {
         Ok(Fund::total(&funds))
     }
 
-    pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64) -> SeatsResult {
+    pub(super) fn refund_amount(&mut self, order: OrderId, amount: i64, refuses_repeat: bool) -> SeatsResult {
         let max = self.refundable(order)?;
+        let is_same = |it: &Reversal| {
+            it.reason == ReversalReason::Goodwill
+                && it.amount() == amount
+                && self.now_ms < it.at_ms.saturating_add(REPEAT_MS)
+        };
+        if refuses_repeat && self.reversals(order).iter().any(is_same) {
+            return Err(Rejection::ReferenceInUse);
+        }
         // Staff can still pay back a gift card that they have voided.
         if amount > self.retained_amount(order) {
             self.check_not_gift_cards()?;

@@ -207,8 +207,8 @@ with_organiser_commands! {
         { envelope: u32, is_match: bool }
         seasons: Ok(()), apply: sale.record_check(*envelope, *is_match);
     100 RefundAmount "refund_amount" Operator Neither Remembered Other 3 =>
-        { order: OrderId, amount: i64 }
-        seasons: Ok(()), apply: sale.refund_amount(*order, *amount);
+        { order: OrderId, amount: i64 } [1 refuses_repeat: bool => RepeatedGoodwill]
+        seasons: Ok(()), apply: sale.refund_amount(*order, *amount, *refuses_repeat);
     101 VoidTickets "void_tickets" Operator Frees Remembered Other 3 =>
         { order: OrderId, places: Vec<u16> }
         seasons: Ok(()), apply: sale.void_tickets(*order, places, changes);

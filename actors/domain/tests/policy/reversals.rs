@@ -83,7 +83,7 @@ fn refer(shop: &mut Shop, order: OrderId) -> Result<(), Rejection> {
 
 /// Refunds an amount while leaving the tickets valid.
 fn goodwill(shop: &mut Shop, order: OrderId, amount: i64) -> Result<(), Rejection> {
-    shop.apply(Service::RefundAmount { order, amount })
+    shop.apply(Service::RefundAmount { order, amount, refuses_repeat: false })
 }
 
 fn lose_dispute(shop: &mut Shop, order: OrderId, amount: i64) {

@@ -328,7 +328,7 @@ fn goodwill_for_a_part_is_refunded_by_the_first_event(level: u32) {
         let (mut sim, order) = (paid_before_upgrade(level), ORDER);
         let (places, amount) = (vec![0], 1_300);
         sim.apply_ok(event, Service::VoidTickets { order, places });
-        sim.apply_ok(event, Service::RefundAmount { order, amount });
+        sim.apply_ok(event, Service::RefundAmount { order, amount, refuses_repeat: false });
         assert_eq!(sim.settle_refunds(), [1_300]);
         sim.apply_ok(0, CANCEL);
         assert_eq!(sim.settle_refunds(), [TOTAL - 1_300]);
@@ -350,7 +350,7 @@ fn lost_dispute_reverses_voided_parts_without_a_refund(level: u32) {
 }
 
 fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
-    let goodwill = |amount| Service::RefundAmount { order: ORDER, amount };
+    let goodwill = |amount| Service::RefundAmount { order: ORDER, amount, refuses_repeat: false };
     for (end, refunded) in [(DisputeStage::Won, 2_000), (DisputeStage::Lost, 0)] {
         for crashes in (0..EVENTS).flat_map(crashes_at) {
             let mut sim = paid_before_upgrade(level);

@@ -201,7 +201,7 @@ pub(super) fn pay_out() -> Service {
 pub(super) fn refunds() -> [Service; 4] {
     let order = OrderId(31);
     [
-        Service::RefundAmount { order, amount: 1 },
+        Service::RefundAmount { order, amount: 1, refuses_repeat: false },
         Service::VoidTickets { order, places: vec![2] },
         Service::NoteReversal { order, index: Some(1), note: None },
         Service::SettleDebts { debts: vec![(Creditor::Buyer { order }, 3), (Creditor::Voucher { key: 5 }, 6)] },

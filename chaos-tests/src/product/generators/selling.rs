@@ -31,7 +31,7 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (3, |d| d.send(Service::ReturnTickets { order: d.order()?, places: d.places(), refund_least: 0 })),
     (3, |d| d.send(Service::TakeBack { order: d.order()?, places: d.places() })),
     (1, |d| d.send(Service::VoidTickets { order: d.order()?, places: d.places() })),
-    (1, |d| d.send(Service::RefundAmount { order: d.order()?, amount: 300 })),
+    (1, |d| d.send(Service::RefundAmount { order: d.order()?, amount: 300, refuses_repeat: d.one_in(2) })),
     (4, refund_at_counter),
     (2, exchange_at_counter),
     (2, pay_debt),

@@ -75,7 +75,7 @@ async fn execute(handle: &NodeHandle, body: &[u8]) -> Option<Value> {
         }
         GateCall::Cancel { key } => (key, Service::CancelEvent),
         GateCall::Goodwill { key, order, cents } => {
-            (key, Service::RefundAmount { order: OrderId(order), amount: cents })
+            (key, Service::RefundAmount { order: OrderId(order), amount: cents, refuses_repeat: false })
         }
     };
     match submit(handle, THEATRE, key, service.into()).await? {

@@ -135,14 +135,17 @@ async function openRefundDialog(view) {
 /** @param {OrderView} view */
 function openGoodwillDialog(view) {
   const hint = t("order.goodwill.hint", { amount: money(view.order.refundable, view.tariff) });
+  const repeat = check(t("order.goodwill.repeat"), "repeat", false);
+  repeat.hidden = !view.order.reversals?.some(({ reason }) => reason === "goodwill");
   formDialog(
     t("order.goodwill"),
-    [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField()],
+    [input(t("debts.amount"), "amount", { required: true, inputmode: "decimal" }, hint), reasonField(), repeat],
     async (formData, key) => {
       const minor = minorUnits(formData.amount, view.tariff.decimals);
       // The server says what is wrong with any other text.
       const amount = Number.isNaN(minor) ? formData.amount : plainAmount(minor, view.tariff);
-      notifyAndReload(view, await send("POST", `${view.path}/goodwill`, { amount, reason: formData.reason }, key));
+      const body = { amount, reason: formData.reason, repeat: repeat.querySelector("input")?.checked || undefined };
+      notifyAndReload(view, await send("POST", `${view.path}/goodwill`, body, key));
     },
     submit(t("money.refund"), "danger"),
   );

@@ -144,13 +144,13 @@ async fn cancel_tickets(call: Call, log_message: &'static str, service: fn(Order
 
 async fn goodwill(call: Call) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
-    let (order, Goodwill { amount, reason }) = (call.order_id()?, call.json()?);
+    let (order, Goodwill { amount, reason, repeat }) = (call.order_id()?, call.json()?);
     requests::validate_text("reason", &reason, true)?;
     requests::validate_text("amount", &amount, true)?;
     let (operator, path) = (call.caller()?.key_id, call.request.path());
-    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, "goodwill refund requested");
+    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, repeat, "goodwill refund requested");
     call.reply(move |admin| async move {
-        let refund = admin.refund_goodwill(event_id, key, order, &amount);
+        let refund = admin.refund_goodwill(event_id, key, order, &amount, repeat);
         notes::refund_with_note(&admin, (event_id, order), key, &reason, refund).await
     })
     .await

@@ -526,7 +526,7 @@ impl Route {
                 json!({ "seats": [{ "section": 0, "seat": 0 }] })
             }
             (_, "/orders/{order_id}/void") => json!({ "reason": "fraud" }),
-            (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late" }),
+            (_, "/orders/{order_id}/goodwill") => json!({ "amount": "1", "reason": "late", "repeat": true }),
             (_, "/v1/bank/bookings/{booking_id}/decision") => {
                 json!({ "action": "dismiss", "organiser": OPERA })
             }

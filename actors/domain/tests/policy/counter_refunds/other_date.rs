@@ -207,7 +207,7 @@ fn change_to_the_old_order_before_the_decision_aborts_the_exchange() {
     let changes: [fn(&mut Shop, OrderId); 7] = [
         scan,
         |shop, order| _ = shop.refund(order, &[]).unwrap(),
-        |shop, order| shop.run(Service::RefundAmount { order, amount: 100 }),
+        |shop, order| shop.run(Service::RefundAmount { order, amount: 100, refuses_repeat: false }),
         |shop, order| {
             let dispute = Dispute { stage: DisputeStage::Open, amount: 10_300, fee: 0 };
             shop.run(Service::RecordDispute { order, charge: *charge(), dispute });

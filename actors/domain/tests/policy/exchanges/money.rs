@@ -36,7 +36,7 @@ fn an_order_fee_is_paid_once() {
 fn goodwill_survives_exchanges_and_resale() {
     let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "transfer = 'face value'");
     let mut order = shop.buy(1, "");
-    shop.run(Service::RefundAmount { order, amount: 2_000 });
+    shop.run(Service::RefundAmount { order, amount: 2_000, refuses_repeat: false });
     for (section, total) in [(0, 8_000), (1, 18_000), (2, 2_000), (0, 8_000)] {
         order = exchange_by_seats(shop, order, 0, section).unwrap();
         assert_eq!(spent(shop), total);
@@ -168,7 +168,7 @@ fn only_the_ticket_moved_after_its_deadline_stays_nonrefundable() {
 fn goodwill_of_the_whole_price_survives_a_return() {
     let shop = &mut open(NEWEST_LEVEL, HALF_OFF, "");
     let order = shop.buy(2, "");
-    shop.run(Service::RefundAmount { order, amount: 20_000 });
+    shop.run(Service::RefundAmount { order, amount: 20_000, refuses_repeat: false });
     assert_eq!(shop.refund(order, &[1]), Ok(0));
     let new = exchange_by_seats(shop, order, 0, 1).unwrap();
     let record = shop.sale.after_sale_record(new).unwrap();

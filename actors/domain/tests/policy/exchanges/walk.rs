@@ -72,7 +72,7 @@ fn walk(terms: &str, has_resales: bool, check: impl Fn(Shop, &mut Rng)) {
                 4 => shop.run(Service::TakeBack { order, places: vec![place] }),
                 5 => {
                     let amount = 1_500;
-                    _ = shop.apply(Service::RefundAmount { order, amount });
+                    _ = shop.apply(Service::RefundAmount { order, amount, refuses_repeat: false });
                 }
                 6 => _ = resell_to_self(shop, order, place, 0).unwrap(),
                 _ => _ = resell(shop, order, place, [1_000, 7_000, 25_000][rng.below(3)]),

@@ -107,6 +107,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         PartialDisputes => when(|sale, _| sale.payment_slot_count() > 0),
         OrganiserTax => when(|sale, entry| !entry.organiser.is_empty() && sale.price_list().is_some()),
         GiftOrResale => when(|sale, _| resells(sale)),
+        RepeatedGoodwill => vec![],
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }

@@ -9,9 +9,10 @@ use std::sync::Arc;
 
 use onsale_api::agents::AgentPayment;
 use onsale_api::operation::{Answer, Operator, Refusal};
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{BookTransfer, Collected, Period, validate_text};
 use onsale_api::{ledger, responses, timestamp};
+use onsale_domain::Feature;
 use onsale_domain::after_sale::Creditor;
 use onsale_domain::command::{Service, Transfer};
 use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
@@ -123,9 +124,16 @@ impl Admin {
         key: IdempotencyKey,
         order: OrderId,
         amount: &str,
+        is_repeat: bool,
     ) -> Answer<responses::Applied> {
-        let refund = move |amount| Service::RefundAmount { order, amount };
-        self.run_with_typed_amount(event_id, key, amount, "left to refund", refund).await
+        let refuses_repeat = !is_repeat && Feature::RepeatedGoodwill.is_active_at(self.map().log_level());
+        let refund = move |amount| Service::RefundAmount { order, amount, refuses_repeat };
+        match self.run_with_typed_amount(event_id, key, amount, "left to refund", refund).await {
+            Err(Refusal::Problem(problem)) if problem.reason == "REFERENCE_IN_USE" => {
+                Err(Problem::new(Reason::Conflict, message!("refund.repeated")).into())
+            }
+            answer => answer,
+        }
     }
 
     pub async fn mark_paid(

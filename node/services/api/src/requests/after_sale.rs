@@ -30,6 +30,9 @@ pub struct Goodwill {
     pub amount: String,
     /// The reason for the refund. It is stored encrypted as a note on it.
     pub reason: String,
+    /// Confirms a further refund of an amount that the order has already got within the last 24 hours.
+    #[serde(default)]
+    pub repeat: bool,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

@@ -124,7 +124,7 @@ fn chargeback_replaces_an_unpaid_refund_however_far_it_has_travelled() {
             dates.settle();
             let refund = |dates: &mut Dates, amount| {
                 let order = LAST_ORDER;
-                dates.shops[2].run(Service::RefundAmount { order, amount });
+                dates.shops[2].run(Service::RefundAmount { order, amount, refuses_repeat: false });
             };
             // The first refund is paid: 4.00 in cash, and 10.00 to the card.
             refund(&mut dates, 1_400);
@@ -230,7 +230,7 @@ fn voucher_gets_its_money_back() {
 fn new_order_keeps_the_buyer_the_goodwill_and_the_refund_terms() {
     let mut dates = Dates::new(vec![open(), Shop::at_level(NEWEST_LEVEL, PRICES, "")]);
     let order = dates.shops[OLD].buy(1, "");
-    dates.shops[OLD].run(Service::RefundAmount { order, amount: 2_000 });
+    dates.shops[OLD].run(Service::RefundAmount { order, amount: 2_000, refuses_repeat: false });
     dates.begin(OLD, order, NEW, 0);
     dates.settle();
     assert_eq!(dates.money(), [200, 0]);

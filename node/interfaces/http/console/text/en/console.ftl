@@ -328,6 +328,7 @@ console-order-empty = This order has no valid tickets
 console-order-empty-hint = Original seats: { $places }
 console-order-goodwill = Goodwill refund
 console-order-goodwill-hint = Up to { $amount }. No tickets are cancelled.
+console-order-goodwill-repeat = Also refund if this amount was already refunded today
 console-order-hot = Most popular
 console-order-kept = { $amount } retained
 console-order-name = Add attendee name

@@ -312,6 +312,7 @@ console-order-empty = 此订单没有有效门票
 console-order-empty-hint = 原座位：{ $places }
 console-order-goodwill = 补偿退款
 console-order-goodwill-hint = 最多 { $amount }，不会取消任何门票。
+console-order-goodwill-repeat = 即使今天已退过相同金额，仍然退款
 console-order-hot = 热售中
 console-order-kept = { $amount } 未予退还
 console-order-name = 登记持票人
