@@ -223,7 +223,8 @@ impl Simulation {
 
     /// A lost dispute voids every ticket that the charge pays for, unless one was used and some money is left.
     fn expect_loss(&mut self, payment: OrderId) {
-        let is_funded = |at: &usize| self.tickets[*at].is_valid && self.pays_for(payment, self.tickets[*at].ticket.order);
+        let is_funded =
+            |at: &usize| self.tickets[*at].is_valid && self.pays_for(payment, self.tickets[*at].ticket.order);
         let funded = Vec::from_iter((0..self.tickets.len()).filter(is_funded));
         let paid_manually = self.sale.payment(payment).into_iter().flat_map(|it| &it.charges);
         let paid_manually: i64 = paid_manually.flat_map(|it| &it.outside_refunds().manual).map(|it| it.1.amount).sum();

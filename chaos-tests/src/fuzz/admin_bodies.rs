@@ -92,6 +92,7 @@ pub const BODIES: &[&str] = &[
     "ShareCodes",
     "RevisePlan",
     "MembershipTerms",
+    "VoidTickets",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -272,6 +273,7 @@ pub fn run(data: &[u8]) {
         75 => check(read(&body), check_shared_limits),
         76 => check(read(&body), check_revision),
         77 => check(read(&body), check_membership),
+        78 => check(read::<requests::VoidTickets>(&body), |_| Ok(())),
         _ => check_text(&body),
     }
 }

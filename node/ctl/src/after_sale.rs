@@ -106,6 +106,9 @@ pub enum Returns {
         /// Reason for the cancellation, which is stored encrypted with the order.
         #[arg(long)]
         reason: String,
+        /// Leave the other dates of a season ticket valid.
+        #[arg(long)]
+        single_date: bool,
     },
     /// Postpone the event. Buyers are notified and can request a full refund.
     Postpone {
@@ -263,8 +266,12 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             }
             return change_order(event, &order, "goodwill", body, "refund accepted");
         }
-        Returns::Void { event, order, places, reason } => {
-            let body = json!({ "places": places, "reason": reason });
+        Returns::Void { event, order, places, reason, single_date } => {
+            let mut body = json!({ "places": places, "reason": reason });
+            // Nodes of 0.4 refuse the field.
+            if single_date {
+                body["single_date"] = true.into();
+            }
             return change_order(event, &order, "void", body, "cancelled without a refund");
         }
         Returns::Show { event, order: None } => client.get(&format!("/v1/events/{event}/returns"))?,

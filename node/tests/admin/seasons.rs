@@ -140,6 +140,20 @@ fn void_at_the_counter_pays_back_every_match() {
 }
 
 #[test]
+fn cancellation_without_a_refund_reaches_every_match_unless_one_is_named() {
+    let (_, matches @ [first, second, _]) = season();
+    let cart = r#"{"cart": {"lines": [{"seats": [{"section": 0, "seat": 3}, {"section": 0, "seat": 4}]}]}}"#;
+    let path = order_path(&sell(first, cart));
+    let valid = || matches.map(|it| ok("GET", it, &path, "")["tickets"].as_array().unwrap().len());
+    ok("POST", first, &format!("{path}/void"), r#"{"places": [1], "reason": "banned", "single_date": true}"#);
+    assert_eq!(valid(), [1, 2, 2]);
+    assert!(call("POST", first, &format!("{path}/void"), r#"{"places": [1, 2], "reason": "banned"}"#).status >= 400);
+    assert_eq!(valid(), [1, 2, 2]);
+    ok("POST", second, &format!("{path}/void"), r#"{"places": [1, 2], "reason": "fraud"}"#);
+    assert_eq!(valid(), [0; 3]);
+}
+
+#[test]
 fn seat_is_kept_for_its_holder_until_the_deadline() {
     let ((name, [old, _]), (_, [new, later])) = (season(), season());
     let other_cart = CART.replace('3', "4");

@@ -51,7 +51,10 @@ fn cancel_as_staff(walk: &mut Walk<'_>, verb: &str) -> Result<(i64, i64)> {
         total + details["kept"].as_i64().unwrap()
     };
     let (returned, total) = (site.case(&order).returned, retained());
-    let body = json!({ "places": places, "reason": "complaint" });
+    let mut body = json!({ "places": places, "reason": "complaint" });
+    if verb == "void" {
+        body["single_date"] = true.into();
+    }
     site.post(order.event, &format!("{}/{verb}", order.route()), body).unwrap();
     walk.remove_tickets(&order, &places);
     Ok((site.case(&order).returned - returned, total - retained()))

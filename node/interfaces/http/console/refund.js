@@ -3,7 +3,7 @@
 // A *void* undoes a whole sale, and *goodwill* pays money back while the tickets stay valid. A `Settlement` is the part
 // of a dialog that quotes the amount and sends the request. A refund's `terms` are the event's policy, full or none.
 
-import { get, send } from "./api.js";
+import { send } from "./api.js";
 import { action, formDialog, notify, submit } from "./ask.js";
 import { iconButton, segmented } from "./components.js";
 import { button, check, fill, h, input, mutedText } from "./dom.js";
@@ -56,23 +56,6 @@ async function openVoidDialog(view) {
   );
 }
 
-/**
- * Cancels tickets without a refund on the other dates of their season ticket, skipping those that are already gone.
- * @param {OrderView} view
- * @param {number[]} places
- * @param {string} reason
- * @param {string} key
- */
-async function cancelOtherDates({ page, order, season }, places, reason, key) {
-  for (const { event_id } of season?.parts ?? []) {
-    if (event_id === page.event.event_id) continue;
-    const path = /** @type {const} */ (`/v1/events/${event_id}/orders/${order.order_id}`);
-    const valid = (await get(path)).tickets.map(({ number }) => Number(number.split("-")[1]));
-    const left = places.filter((place) => valid.includes(place));
-    if (left.length) await send("POST", `${path}/void`, { places: left, reason }, key);
-  }
-}
-
 /** @param {OrderView} view */
 async function openRefundDialog(view) {
   const { page, path } = view;
@@ -101,10 +84,9 @@ async function openRefundDialog(view) {
     fill(hint, t(`refund.terms.${terms}.hint`));
     if (!places.length) settlement.clear(t("refund.title"), mutedText(t("refund.select")));
     else if (terms === "none") {
-      settlement.offer(t("refund.cancel", { count: places.length }), async (reason, key) => {
-        // This date goes last, so that its order can still be cancelled if another date fails.
-        if (cancelSeason.querySelector("input")?.checked) await cancelOtherDates(view, places, reason, key);
-        return send("POST", `${path}/void`, { places, reason }, key);
+      settlement.offer(t("refund.cancel", { count: places.length }), (reason, key) => {
+        const single_date = !cancelSeason.querySelector("input")?.checked || undefined;
+        return send("POST", `${path}/void`, { places, reason, single_date }, key);
       });
     } else {
       await settlement.quote(t("refund.confirm", { count: places.length }), {

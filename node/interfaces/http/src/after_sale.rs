@@ -1,17 +1,18 @@
 //! Handlers for after-sale operations: the event policy, refunds, cancellation, postponement and unusual orders.
 //!
-//! Some API types have older names: `TakeBack` selects tickets to refund or void, `Worth` is a refund quote, and `Case`
+//! Some API types have older names: `TakeBack` selects tickets to refund, `Worth` is a refund quote, and `Case`
 //! is an order's after-sale record. A *place* is a ticket's position in its order, and a `Service` is an after-sale
 //! command.
 
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_admin::money::refunds::notes;
 use onsale_api::problem::Problem;
-use onsale_api::requests::{self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through};
+use onsale_api::requests::{
+    self, CancelEvent, Goodwill, Note, OnePlace, Postpone, Receipt, TakeBack, Through, VoidTickets,
+};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Service;
-use onsale_domain::ids::OrderId;
 
 use crate::call::{Call, Response};
 use crate::policy::needs;
@@ -49,8 +50,8 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Goodwill>().response::<Applied>()
         .summary("Refunds any amount of an order. Its tickets stay valid.");
     routes.post("/v1/events/{event_id}/orders/{order_id}/void", needs(Refund), void)
-        .body::<TakeBack>().response::<Applied>()
-        .summary("Cancels tickets without a refund.");
+        .body::<VoidTickets>().response::<Applied>()
+        .summary("Cancels tickets without a refund, on all dates of a season ticket.");
     routes.put("/v1/events/{event_id}/orders/{order_id}/reversals/{index}/note", needs(Refund), note_reversal)
         .body::<Note>().response::<Applied>()
         .summary("Sets the note on one of an order's `reversals`, counted from 0.");
@@ -115,31 +116,35 @@ async fn quote_refund(call: Call) -> Response {
 }
 
 async fn refund_tickets(call: Call) -> Response {
-    cancel_tickets(call, "ticket refund requested", |order, places| Service::TakeBack { order, places }).await
-}
-
-async fn void(call: Call) -> Response {
-    cancel_tickets(call, "cancellation without refund requested", |order, places| Service::VoidTickets {
-        order,
-        places,
-    })
-    .await
-}
-
-/// Cancels tickets with the command that `service` builds. The reason may hold personal data, which cannot be erased
-/// from the operator log, so it is not logged.
-async fn cancel_tickets(call: Call, log_message: &'static str, service: fn(OrderId, Vec<u16>) -> Service) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     let (order, TakeBack { places, reason }) = (call.order_id()?, call.json()?);
-    requests::validate_text("reason", &reason, true)?;
-    let service = service(order, requests::ticket_indexes("places", &places)?);
-    let (operator, path) = (call.caller()?.key_id, call.request.path());
-    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, ?places, "{log_message}");
+    let places = check_cancellation(&call, &places, &reason, "ticket refund requested")?;
     call.reply(move |admin| async move {
-        let refund = admin.run_service(event_id, key, service);
+        let refund = admin.run_service(event_id, key, Service::TakeBack { order, places });
         notes::refund_with_note(&admin, (event_id, order), key, &reason, refund).await
     })
     .await
+}
+
+async fn void(call: Call) -> Response {
+    let (event_id, key) = (call.event_id()?, call.key);
+    let (order, VoidTickets { places, reason, single_date }) = (call.order_id()?, call.json()?);
+    let places = check_cancellation(&call, &places, &reason, "cancellation without refund requested")?;
+    call.reply(move |admin| async move {
+        let void = Box::pin(admin.void_tickets((event_id, order), key, places, single_date));
+        notes::refund_with_note(&admin, (event_id, order), key, &reason, void).await
+    })
+    .await
+}
+
+/// Validates and logs a request to cancel tickets, and returns their indexes. The reason may hold personal data, which
+/// cannot be erased from the operator log, so it is not logged.
+fn check_cancellation(call: &Call, places: &[u16], reason: &str, log_message: &str) -> Result<Vec<u16>, Problem> {
+    requests::validate_text("reason", reason, true)?;
+    let indexes = requests::ticket_indexes("places", places)?;
+    let (operator, path) = (call.caller()?.key_id, call.request.path());
+    tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, ?places, "{log_message}");
+    Ok(indexes)
 }
 
 async fn goodwill(call: Call) -> Response {

@@ -35,7 +35,7 @@ use crate::timestamp;
 
 pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages, TakeBack, TakeLease,
-    Through, ticket_indexes,
+    Through, VoidTickets, ticket_indexes,
 };
 pub use self::box_office::CounterTrip;
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};

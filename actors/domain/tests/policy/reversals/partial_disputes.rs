@@ -63,8 +63,12 @@ fn money_that_is_also_reported_as_a_reversal_counts_once() {
         let (mut shop, order) = attended(NEWEST_LEVEL);
         for is_reversal in [is_reversal_first, !is_reversal_first] {
             if is_reversal {
-                let refund =
-                    OutsideRefund { reference: "r".into(), amount: 2_000, kind: OutsideKind::Reversal, has_failed: false };
+                let refund = OutsideRefund {
+                    reference: "r".into(),
+                    amount: 2_000,
+                    kind: OutsideKind::Reversal,
+                    has_failed: false,
+                };
                 shop.run(Service::RecordOutsideRefund { order, charge: *charge(), refund });
             } else {
                 lose_dispute(&mut shop, order, 2_000);

@@ -4,3 +4,4 @@ pub mod counter;
 pub mod notes;
 pub mod owed;
 pub mod provider;
+mod void;

@@ -100,7 +100,8 @@ impl Parties {
             let columns = [sums.before, sums.sold, sums.returned, sums.transferred];
             let owed = columns.into_iter().fold(0, i64::wrapping_add);
             if let Some(organiser) = organiser {
-                let OrganiserSums { balance, tax, paid, cash, held } = payouts.entry((currency, organiser)).or_default();
+                let OrganiserSums { balance, tax, paid, cash, held } =
+                    payouts.entry((currency, organiser)).or_default();
                 match account {
                     Account::Organiser => (*balance, *paid) = (owed, sums.paid),
                     Account::Tax { .. } => *tax = tax.wrapping_add(owed),

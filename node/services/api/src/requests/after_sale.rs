@@ -23,6 +23,20 @@ pub struct TakeBack {
     pub reason: String,
 }
 
+// Cancels tickets of an order without a refund.
+#[derive(Debug, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct VoidTickets {
+    /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
+    #[serde(default)]
+    pub places: Vec<u16>,
+    /// The reason, which is stored encrypted as a note on the cancellation.
+    pub reason: String,
+    /// Leaves the other dates of a season ticket valid.
+    #[serde(default)]
+    pub single_date: bool,
+}
+
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Goodwill {

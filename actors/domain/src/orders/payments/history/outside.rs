@@ -168,7 +168,8 @@ impl Charge {
         let executed = outside.withdrawn.iter().filter(|it| it.is_done);
         let late = executed.map(|it| it.amount);
         let dispute = self.is_lost_in_part().then(|| self.dispute_beyond_refunds());
-        sum(outside.effective().map(|it| it.amount).chain(late).chain(dispute)).saturating_sub(self.counted_by_dispute())
+        sum(outside.effective().map(|it| it.amount).chain(late).chain(dispute))
+            .saturating_sub(self.counted_by_dispute())
     }
 
     /// Returns the part of `refunded` that did not go through the provider.
