@@ -71,15 +71,17 @@ impl List {
         self.recompute_totals(new, channel);
     }
 
-    /// Applies the unrestricted rules that depend on the section or time slot, such as weekday prices, to list prices.
-    pub(crate) fn price_by_place(
+    /// Applies the rules that need no code, limit or membership, such as weekday prices, to list prices. With
+    /// `by_place_only`, it skips those that do not depend on the section or time slot.
+    pub(crate) fn price_with_public_rules(
         &self,
         mut new: PriceWithSections,
         channel: ChannelId,
         add_ons: &[PriceLocation],
+        by_place_only: bool,
     ) -> Price {
         for ((number, rule), limits) in (0_u8..).zip(&self.terms.rules).zip(&self.limits) {
-            if !rule.sections.is_empty()
+            if !(by_place_only && rule.sections.is_empty())
                 && !limits.is_restricted()
                 && limits.audience.has(channel, &PurchaseOptions::default())
             {

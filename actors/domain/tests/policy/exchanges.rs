@@ -279,3 +279,15 @@ fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
     shop.now_ms = until_ms;
     assert_eq!(exchange_by_seats(&mut shop, old, 0, 1), Err(Rejection::EntryEnded { until_ms }));
 }
+
+#[test]
+fn exchange_for_named_seats_costs_no_more_than_a_new_purchase() {
+    let old_level = onsale_domain::Feature::ExchangeAtPublicPrice.level() - 1;
+    for (level, total) in [(old_level, 20_000), (NEWEST_LEVEL, 15_000)] {
+        let mut shop = open(level, "kind = 'percent', off = 25, from = '2026-08-01T00:00:00Z'", EXCHANGE);
+        let order = shop.buy(1, "");
+        shop.now_ms = START_MS - DAY_MS;
+        exchange_by_seats(&mut shop, order, 0, 1).unwrap();
+        assert_eq!(spent(&shop), total);
+    }
+}

@@ -60,7 +60,7 @@ impl Sale {
         self.places_of(&primary).map(|place| place.section).collect()
     }
 
-    /// Applies the price rules that depend only on the place to the list price of explicitly chosen seats.
+    /// Applies the price rules that every buyer gets to the list price of explicitly chosen seats.
     pub(super) fn price_named_seats(
         &self,
         old: &Removal,
@@ -74,7 +74,8 @@ impl Sale {
         };
         let sections = self.sections_in(places);
         let located = PriceWithSections { price, sections };
-        let mut price = prices.list.price_by_place(located, channel, &self.add_ons());
+        let by_place_only = !self.has(Feature::ExchangeAtPublicPrice);
+        let mut price = prices.list.price_with_public_rules(located, channel, &self.add_ons(), by_place_only);
         // The tickets keep their types, which may have needed a code.
         if let Some(old) = self.listed_price_of_order(old.order.id) {
             price.codes.inherit(&old.price.codes);

@@ -108,6 +108,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         OrganiserTax => when(|sale, entry| !entry.organiser.is_empty() && sale.price_list().is_some()),
         GiftOrResale => when(|sale, _| resells(sale)),
         RepeatedGoodwill => vec![],
+        ExchangeAtPublicPrice => when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }
