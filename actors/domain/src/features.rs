@@ -150,6 +150,7 @@ features! {
     5 GiftOrResale "A ticket is not resold while it is offered as a gift, and offering it as one withdraws its resale.";
     5 RepeatedGoodwill "A goodwill refund is refused if its order got the same amount within a day, unless that is meant.";
     5 ExchangeAtPublicPrice "An exchange for named seats gets the discounts that are open to every new buyer.";
+    5 SeasonReturns "A season ticket can be returned for less than its price, under the refund tiers of each date.";
 }
 
 impl Feature {

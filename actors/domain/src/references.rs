@@ -65,7 +65,7 @@ fn subject_of(partner: PartnerId, command: &Command<'_>) -> Option<(Subject, boo
             Service::RequestExchange { exchange, .. } => of_order(&exchange.trade_in.new_order, true),
             Service::BuySeason { order, .. } | Service::PaySeason { order, .. } => of_order(order, true),
             Service::AcceptGift { order, .. }
-            | Service::CancelSeason { order }
+            | Service::CancelSeason { order, .. }
             | Service::DescribeBuyer { order, .. }
             | Service::DescribeCheckout { order, .. }
             | Service::DescribeOrder { order, .. }

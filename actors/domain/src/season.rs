@@ -19,6 +19,7 @@ mod money;
 mod part;
 pub mod queries;
 pub mod renewal;
+mod returns;
 pub mod round;
 mod standing;
 mod table;
@@ -59,6 +60,8 @@ pub struct Season {
     /// Each event's share, net of refunds. Only the first event stores them.
     pub kept: Vec<(SaleId, i64)>,
     pub dispute: SeasonDispute,
+    /// The latest round that pinned this part is a return under the refund tiers.
+    pub is_return: bool,
 }
 
 /// The facts that all parts of a season ticket share.
@@ -109,7 +112,7 @@ pub enum StepReply {
 
 // `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original
 // encoding starts with an event ID, which is far too small to be mistaken for such a marker.
-stored!(Season: terms others standing round stage refusal share kept; added 9: dispute);
+stored!(Season: terms others [492: 1 is_return] standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 Settled);
@@ -164,12 +167,13 @@ impl Season {
             share: None,
             kept: Vec::new(),
             dispute: SeasonDispute::default(),
+            is_return: false,
         }
     }
 
     /// Returns the record at the beginning of a cancellation.
     pub(crate) fn pinned_for(self, round: u32, since_ms: u64) -> Season {
-        Season { round, refusal: None, stage: Stage::Pinned { since_ms, deadline_ms: 0 }, ..self }
+        Season { round, refusal: None, is_return: false, stage: Stage::Pinned { since_ms, deadline_ms: 0 }, ..self }
     }
 
     /// Returns whether this record belongs to the coordinating event.

@@ -26,6 +26,7 @@ macro_rules! at_both_levels {
 mod baskets;
 mod data_loss;
 mod paid;
+mod returns;
 mod simulation;
 mod upgrade;
 
@@ -45,7 +46,7 @@ use self::simulation::{
 
 /// The first log level with season tickets.
 const LEGACY: u32 = 2;
-const CANCEL: Service = Service::CancelSeason { order: ORDER };
+const CANCEL: Service = Service::CancelSeason { order: ORDER, by_tiers: false };
 
 /// Returns the number of commands in a fault-free round.
 fn commands(level: u32) -> usize {

@@ -1,5 +1,5 @@
 //! `CancelSeason`: begins the cancellation of a season ticket, in its first event. It succeeds if every event would carry
-//! out `CancelOrder`.
+//! out `CancelOrder` or, with `by_tiers`, `ReturnTickets`.
 //!
 //! Success means only that this event's part is pinned (locked). A transaction commits or aborts the cancellation
 //! later.
@@ -15,18 +15,23 @@ use crate::sale::Sale;
 use crate::season::SeasonStatus;
 
 impl Sale {
-    pub(super) fn cancel_season(&mut self, partner: PartnerId, order: OrderId) -> SeatsResult {
+    pub(super) fn cancel_season(&mut self, partner: PartnerId, order: OrderId, by_tiers: bool) -> SeatsResult {
         let season = self.season_of(order, partner)?;
         match season.standing {
             _ if !season.is_idle() => return Err(Rejection::SeasonUnderWay),
             SeasonStatus::Unsold => return Err(Rejection::UnknownOrder),
             SeasonStatus::Cancelled => return Err(Rejection::OrderCancelled),
+            SeasonStatus::Sold if season.is_returned() => return Err(Rejection::OrderCancelled),
             SeasonStatus::Sold => {}
         }
         let round = season.round.checked_add(1);
         let round = round.ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
         self.check_protocol_capacity()?;
-        self.pin_order(order, season.clone(), round)?;
+        if by_tiers {
+            self.pin_return(order, season.clone(), round)?;
+        } else {
+            self.pin_order(order, season.clone(), round)?;
+        }
         no_seats()
     }
 }

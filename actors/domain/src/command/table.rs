@@ -165,8 +165,8 @@ with_organiser_commands! {
         { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference }
         seasons: Ok(()), apply: sale.buy_season(partner, *hold, *order, events, payment, changes);
     87 CancelSeason "cancel_season" Partner Neither Remembered Other 2 =>
-        { order: OrderId }
-        seasons: Ok(()), apply: sale.cancel_season(partner, *order);
+        { order: OrderId } [1 by_tiers: bool => SeasonReturns]
+        seasons: Ok(()), apply: sale.cancel_season(partner, *order, *by_tiers);
     // `replay::seasons` describes 88 to 91, 93, 94 and 106, which `AdvanceSeasons` has replaced.
     88 PinSeason "pin_season" Leader Neither Repeated Other 2 =>
         { order: OrderId, round: u32, terms: Terms, seats: Vec<SeatRun>, paid: Option<(SaleId, Money)> }

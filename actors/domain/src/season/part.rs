@@ -122,7 +122,7 @@ impl Sale {
         commits: bool,
         changes: &mut Vec<Change>,
     ) -> Result<SeatRuns, Rejection> {
-        let Stage::Pinned { deadline_ms, .. } = season.stage else {
+        let Stage::Pinned { since_ms, deadline_ms } = season.stage else {
             return Ok(SeatRuns::default());
         };
         // A cancellation: on commit, refund the part. An abort changes nothing.
@@ -130,6 +130,9 @@ impl Sale {
             let is_sold = season.standing == SeasonStatus::Sold;
             if !commits || !is_sold {
                 return Ok(SeatRuns::default());
+            }
+            if season.is_return {
+                return Ok(self.return_part((order, season), since_ms, changes));
             }
             // A part is cancelled without having been pinned only when the payment was lost.
             let was_pinned = self.season(order).is_some_and(Season::is_pinned);

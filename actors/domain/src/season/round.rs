@@ -35,6 +35,8 @@ pub enum Goal {
     Revoke {
         status: DisputeStatus,
     },
+    /// Takes the parts back under their refund tiers.
+    Return,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -49,7 +51,7 @@ pub struct Purchase {
 }
 
 stored!(Round: order number terms goal);
-stored!(Goal: 1 Buy { purchase }, 2 Cancel, 3 Revoke { status });
+stored!(Goal: 1 Buy { purchase }, 2 Cancel, 3 Revoke { status }, 4 Return);
 stored!(Purchase: seats charge shares tender);
 
 impl Sale {
@@ -84,6 +86,8 @@ impl Sale {
             let status = season.dispute.status;
             return if is_unpaid && season.standing == SeasonStatus::Cancelled {
                 Goal::Revoke { status }
+            } else if season.is_return && season.standing == SeasonStatus::Sold {
+                Goal::Return
             } else {
                 Goal::Cancel
             };
@@ -169,6 +173,8 @@ impl Part for Round {
         self.record(sale).is_some_and(|season| {
             if self.is_purchase() {
                 season.standing != SeasonStatus::Unsold
+            } else if self.goal == Goal::Return && season.standing == SeasonStatus::Sold {
+                season.is_returned() && season.round >= self.number && !sale.is_paid(self.order)
             } else {
                 season.standing == SeasonStatus::Cancelled && season.round >= self.number
             }
@@ -237,7 +243,10 @@ impl Round {
             (Goal::Cancel, Some(season)) if season.standing != SeasonStatus::Unsold => {
                 sale.pin_order(order, season.clone(), self.number)
             }
-            (Goal::Cancel, _) => Err(Rejection::UnknownOrder),
+            (Goal::Return, Some(season)) if season.standing != SeasonStatus::Unsold => {
+                sale.pin_return(order, season.clone(), self.number)
+            }
+            (Goal::Cancel | Goal::Return, _) => Err(Rejection::UnknownOrder),
         }
     }
 
@@ -282,7 +291,7 @@ impl Round {
         if self.pinned(sale).is_none() && !self.is_applied(sale, cx) {
             match &self.goal {
                 Goal::Buy { purchase } => self.pin_again(sale, cx, purchase)?,
-                Goal::Cancel | Goal::Revoke { .. } => return self.force_cancellation(sale, cx),
+                Goal::Cancel | Goal::Revoke { .. } | Goal::Return => return self.force_cancellation(sale, cx),
             }
         }
         let Some(season) = self.pinned(sale) else {
@@ -364,13 +373,18 @@ impl Round {
         let reason = match self.goal {
             Goal::Revoke { status: DisputeStatus::Refunded } => ReversalReason::Imposed,
             Goal::Revoke { .. } => ReversalReason::Dispute,
-            Goal::Buy { .. } | Goal::Cancel => ReversalReason::Requested,
+            Goal::Buy { .. } | Goal::Cancel | Goal::Return => ReversalReason::Requested,
         };
-        if season.standing == SeasonStatus::Sold {
-            sale.cancel_part((order, &mut season), reason, cx.changes);
+        season.is_return = self.goal == Goal::Return && season.standing == SeasonStatus::Sold;
+        if season.is_return {
+            sale.return_part((order, &mut season), sale.now_ms, cx.changes);
+        } else {
+            if season.standing == SeasonStatus::Sold {
+                sale.cancel_part((order, &mut season), reason, cx.changes);
+            }
+            let amount = season.take_shares();
+            sale.repay_season(order, &season, amount);
         }
-        let amount = season.take_shares();
-        sale.repay_season(order, &season, amount);
         season.round = season.round.max(self.number);
         (season.stage, season.refusal) = (Stage::Settled, None);
         sale.put_season(order, season);

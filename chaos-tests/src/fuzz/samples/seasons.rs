@@ -29,7 +29,7 @@ pub(super) fn all() -> Vec<Service> {
         BuySeason { hold, order, events: vec![SaleId(7), SaleId(8)], payment },
         DecideSeason { order, round, refusal: Some(refusal) },
         FinishSeason { order, round },
-        CancelSeason { order },
+        CancelSeason { order, by_tiers: false },
         PinSeason { order: OrderId(42), round, terms: terms.clone(), seats: vec![SeatRun { section: 0, count: 3, first: 1 }], paid: Some((SaleId(8), Money::new("EUR", 600))) },
         SettleSeason { order: OrderId(42), round, terms, is_agreed: true },
         PaySeason { hold, order: OrderId(43), parts: vec![(SaleId(7), 500), (SaleId(8), 600)], provider: charge().provider },

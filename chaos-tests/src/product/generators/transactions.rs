@@ -106,7 +106,7 @@ fn buy_season(d: &Draw<'_>) -> Option<()> {
 fn cancel_season(d: &Draw<'_>) -> Option<()> {
     let orders = d.sale.orders().map(|it| it.id);
     let order = d.pick(orders.filter(|it| d.sale.season_of(*it, PARTNER).is_ok()))?;
-    d.send(Service::CancelSeason { order })
+    d.send(Service::CancelSeason { order, by_tiers: d.one_in(2) })
 }
 
 /// Imports an order into each of some dates. Sometimes they form a season ticket.

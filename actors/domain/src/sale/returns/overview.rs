@@ -23,6 +23,8 @@ pub struct BuyerTerms {
     pub full_refund_until_ms: Option<u64>,
     /// What cancelling its season ticket would refund for this order.
     pub season_refund: Option<i64>,
+    /// What returning its season ticket under the refund tiers would refund and keep for this order.
+    pub season_return: Option<super::ReturnQuote>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -103,6 +105,10 @@ impl Sale {
         if self.check_standalone(order, partner).is_err() {
             terms.season_refund =
                 self.season(order).and_then(|season| self.check_part_refund(order, season, now_ms).ok());
+            if self.has(crate::features::Feature::SeasonReturns) && self.season(order).is_some() {
+                let removal = self.check_return(order, &[], partner, now_ms).ok();
+                terms.season_return = removal.map(|removal| self.quote_of(&removal));
+            }
             terms.transfer = terms.transfer.min(TransferPolicy::Gift);
             terms.tickets.iter_mut().for_each(|set| set.exchange = None);
         }

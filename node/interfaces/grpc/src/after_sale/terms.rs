@@ -54,6 +54,8 @@ pub(super) fn get(
         transfer: transfer.into(),
         full_refund_until_ms: terms.full_refund_until_ms,
         season_refund: terms.season_refund,
+        season_refund_by_tiers: terms.season_return.map(|quote| quote.refund),
+        season_kept_by_tiers: terms.season_return.map_or(0, |quote| quote.kept),
         is_event_cancelled: sale.after_sale_header().status == EventStatus::Cancelled,
         needs_document: sale.vault().terms().real_names,
     })

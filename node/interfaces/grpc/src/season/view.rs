@@ -13,7 +13,7 @@ use tonic_types::StatusExt as _;
 use crate::{output, status};
 
 pub fn season(season: Season) -> pb::GetSeasonResponse {
-    let is_undecided = season.is_pinned();
+    let (is_undecided, is_returned) = (season.is_pinned(), season.is_returned());
     let Season {
         terms: Terms { first, partner: _, hold, payment },
         others,
@@ -24,11 +24,13 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         share: _,
         kept: _,
         dispute: _,
+        is_return: _,
     } = season;
     let state = match standing {
         SeasonStatus::Unsold if is_undecided => SeasonState::Confirming,
         SeasonStatus::Unsold => SeasonState::Refused,
         SeasonStatus::Sold if is_undecided => SeasonState::Cancelling,
+        SeasonStatus::Sold if is_returned => SeasonState::Cancelled,
         SeasonStatus::Sold => SeasonState::Sold,
         SeasonStatus::Cancelled => SeasonState::Cancelled,
     };

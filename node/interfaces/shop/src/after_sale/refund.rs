@@ -87,7 +87,22 @@ fn confirmation(change: &OrderChange<'_>, tickets: &Markup, quote: api::QuoteRet
     html! { div.card { (cx.form(cx.path(), form)) } }
 }
 
-/// The engine cancels a season ticket only if every date refunds its part in full.
+/// What a return of a season ticket gives back and keeps for one date.
+struct DateRefund {
+    refund: i64,
+    kept: i64,
+    is_by_tiers: bool,
+}
+
+impl DateRefund {
+    /// Returns `None` if the date would refuse.
+    fn of(terms: &api::GetTermsResponse) -> Option<DateRefund> {
+        let kept = terms.season_kept_by_tiers;
+        let full = terms.season_refund.map(|refund| DateRefund { refund, kept: 0, is_by_tiers: false });
+        full.or(terms.season_refund_by_tiers.map(|refund| DateRefund { refund, kept, is_by_tiers: true }))
+    }
+}
+
 async fn season_page(mut change: OrderChange<'_>) -> Reply {
     let (cx, title) = (change.cx, change.cx.t("after.return.season"));
     let notice = |text: &str| ui::notice(Tone::Info, text);
@@ -104,15 +119,20 @@ async fn season_page(mut change: OrderChange<'_>) -> Reply {
     if refunds.is_empty() {
         return change.show(title, notice(cx.t("after.not_possible"))).await;
     }
-    let tickets =
-        html! { h2 { (cx.tn("after.return.dates", refunds.len())) } p { (cx.t("after.return.season_hint")) } };
-    let quote = api::QuoteReturnResponse { refund: refunds.iter().sum(), ..Default::default() };
+    let tickets = html! {
+        h2 { (cx.tn("after.return.dates", refunds.len())) }
+        p { (cx.t("after.return.season_hint")) }
+        // The form carries this, because a second submission has no quote and must send the same request.
+        @if refunds.iter().any(|it| it.is_by_tiers) { input type="hidden" name="by_tiers" value="1"; }
+    };
+    let (refund, kept) = (refunds.iter().map(|it| it.refund).sum(), refunds.iter().map(|it| it.kept).sum());
+    let quote = api::QuoteReturnResponse { refund, kept, ..Default::default() };
     let body = confirmation(&change, &tickets, quote);
     change.show(title, body).await
 }
 
 /// Returns the refund for each remaining date, or `None` if one would refuse. It is empty once a cancellation has begun.
-async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<i64>>, Error> {
+async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<DateRefund>>, Error> {
     let request = api::GetSeasonRequest {
         event_id: change.order.details.season_event_id,
         order_id: change.order.link.id(),
@@ -127,22 +147,23 @@ async fn season_refunds(change: &OrderChange<'_>) -> Result<Option<Vec<i64>>, Er
             api::GetTermsRequest { event_id: part.event_id, order_id: change.order.link.id(), ..Default::default() };
         match change.cx.call(request).await {
             Err(refusal) if refusal.is("ORDER_CANCELLED") => {}
-            terms => refunds.push(terms?.season_refund),
+            terms => refunds.push(DateRefund::of(&terms?)),
         }
     }
     Ok(refunds.into_iter().collect())
 }
 
-async fn cancel_season(change: &OrderChange<'_>, refunds: &[i64]) -> Result<(), Error> {
+async fn cancel_season(change: &OrderChange<'_>, refunds: &[DateRefund]) -> Result<(), Error> {
     let (cx, accepted) = (change.cx, quoted_amount(change.cx, "refund")?);
     // There is nothing to compare if the cancellation has already begun, as when the form is submitted twice.
-    if !refunds.is_empty() && refunds.iter().sum::<i64>() < accepted {
+    if !refunds.is_empty() && refunds.iter().map(|it| it.refund).sum::<i64>() < accepted {
         return Err(change.refund_changed(accepted));
     }
     let request = api::CancelSeasonRequest {
         event_id: change.order.details.season_event_id,
         idempotency_key: cx.idempotency_key("season"),
         order_id: change.order.link.id(),
+        by_tiers: cx.has("by_tiers"),
         ..Default::default()
     };
     match cx.call(request).await {

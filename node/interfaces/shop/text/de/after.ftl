@@ -34,8 +34,8 @@ shop-after-return-dates =
         [one] { $n } verbleibender Termin
        *[other] Alle { $n } Termine
     }
-shop-after-return-season_hint = Ein Abo wird als Ganzes zurückgegeben. Das geht, solange es unbenutzt ist und für jeden Termin eine volle Erstattung samt Gebühren möglich ist.
-shop-after-return-season_refused = Ein Termin wurde genutzt, verschenkt oder wird nicht voll samt Gebühren erstattet. Das Abo bleibt daher gültig. Der Veranstalter kann einzelne Termine erstatten.
+shop-after-return-season_hint = Ein Abo wird als Ganzes zurückgegeben, solange es unbenutzt ist. Jeder Termin wird nach seinen Bedingungen erstattet.
+shop-after-return-season_refused = Ein Termin wurde genutzt, verschenkt oder kann nicht mehr zurückgegeben werden. Das Abo bleibt daher gültig. Der Veranstalter kann einzelne Termine erstatten.
 shop-after-exchange-date = Termin
 shop-after-exchange-held = Die Tickets, die Sie für einen anderen Termin gewählt haben, sind noch reserviert. Eine neue Auswahl ersetzt sie.
 shop-after-exchange-refunded_on_failure = Ist der Umtausch bei Zahlungseingang nicht mehr möglich, erhalten Sie die Zahlung zurück und behalten die alten Tickets.

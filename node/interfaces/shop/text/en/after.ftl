@@ -32,8 +32,8 @@ shop-after-return-dates =
         [one] The remaining { $n } date
        *[other] All { $n } dates
     }
-shop-after-return-season_hint = A season ticket is returned as a whole. That is possible while it is unused and every date allows a full refund, including any fees.
-shop-after-return-season_refused = A date was used, was given away or does not refund its full price and fees, so the season ticket stays valid. The organiser can refund single dates.
+shop-after-return-season_hint = A season ticket is returned as a whole, while it is unused. Each date is refunded under its own terms.
+shop-after-return-season_refused = A date was used, was given away or can no longer be returned, so the season ticket stays valid. The organiser can refund single dates.
 shop-after-exchange-date = Date
 shop-after-exchange-held = The tickets that you chose for another date are still reserved. A new choice replaces them.
 shop-after-exchange-refunded_on_failure = If the exchange is no longer possible when your payment arrives, you get the payment back and keep the old tickets.

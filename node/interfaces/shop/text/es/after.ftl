@@ -34,8 +34,8 @@ shop-after-return-dates =
         [one] La fecha restante
        *[other] Las { $n } fechas
     }
-shop-after-return-season_hint = El abono se devuelve completo. Es posible mientras no se haya usado y todas las fechas admitan el reembolso íntegro, gastos incluidos.
-shop-after-return-season_refused = Alguna fecha se ha usado, se ha regalado o no admite el reembolso íntegro del precio y los gastos, por lo que el abono sigue siendo válido. El organizador puede reembolsar fechas sueltas.
+shop-after-return-season_hint = El abono se devuelve completo, mientras no se haya usado. Cada fecha se reembolsa según sus condiciones.
+shop-after-return-season_refused = Alguna fecha se ha usado, se ha regalado o ya no se puede devolver, por lo que el abono sigue siendo válido. El organizador puede reembolsar fechas sueltas.
 shop-after-exchange-date = Fecha
 shop-after-exchange-held = Las entradas que eligió para otra fecha siguen reservadas. Una nueva selección las sustituirá.
 shop-after-exchange-refunded_on_failure = Si el cambio ya no es posible cuando llegue su pago, se lo devolveremos y conservará las entradas anteriores.

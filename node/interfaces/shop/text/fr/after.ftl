@@ -34,8 +34,8 @@ shop-after-return-dates =
         [one] { $n } date restante
        *[other] Les { $n } dates
     }
-shop-after-return-season_hint = Un abonnement se restitue en totalité. C’est possible tant qu’il n’a pas été utilisé et que chaque date permet un remboursement intégral, frais compris.
-shop-after-return-season_refused = Une date a été utilisée, a été offerte ou n’est pas intégralement remboursable, frais compris : l’abonnement reste donc valable. L’organisateur peut rembourser des dates à l’unité.
+shop-after-return-season_hint = Un abonnement se restitue en totalité, tant qu’il n’a pas été utilisé. Chaque date est remboursée selon ses conditions.
+shop-after-return-season_refused = Une date a été utilisée, a été offerte ou ne peut plus être restituée. L’abonnement reste donc valable. L’organisateur peut rembourser des dates à l’unité.
 shop-after-exchange-date = Date
 shop-after-exchange-held = Les billets que vous avez choisis pour une autre date sont toujours réservés. Un nouveau choix les remplace.
 shop-after-exchange-refunded_on_failure = Si l’échange n’est plus possible à l’arrivée de votre paiement, celui-ci vous est remboursé et vous gardez vos anciens billets.

@@ -32,8 +32,8 @@ shop-after-return-dates =
         [1] 剩余 { $n } 场
        *[other] 全部 { $n } 场
     }
-shop-after-return-season_hint = 套票须整套退回，且须未使用、每一场都可全额退款（含手续费）。
-shop-after-return-season_refused = 部分场次已使用、已转赠或不可全额退款（含手续费），套票仍然有效。如需退单场，请联系主办方。
+shop-after-return-season_hint = 套票须在未使用时整套退回，每一场按各自的退票规则退款。
+shop-after-return-season_refused = 部分场次已使用、已转赠或已不可退票，套票仍然有效。如需退单场，请联系主办方。
 shop-after-exchange-date = 日期
 shop-after-exchange-held = 您为其他日期选择的门票仍在保留中。重新选择将替换这些门票。
 shop-after-exchange-refunded_on_failure = 如果款项到账时已无法换票，我们会退还该款项，原门票仍然有效。

@@ -73,7 +73,7 @@ fn season_histories(without_hold: Sale, with_hold: Sale) -> [Vec<Sale>; 3] {
         events: [1, 2, 3].map(SaleId).into(),
         payment: PaymentReference::new(b"paid").unwrap(),
     };
-    for command in [buy, Service::CancelSeason { order: ORDER }] {
+    for command in [buy, Service::CancelSeason { order: ORDER, by_tiers: false }] {
         send(&mut histories, SaleId(1), SHOP, command);
         while let Some(step) = histories[0].last().unwrap().next_season_step(ORDER) {
             for (event, request) in step.asks.clone() {

@@ -151,6 +151,6 @@ impl ToRecord for CancelSeasonRequest {
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
-        Command::from(Service::CancelSeason { order })
+        Command::from(Service::CancelSeason { order, by_tiers: self.by_tiers })
     }
 }

@@ -82,7 +82,7 @@ async fn season_ticket_divides_its_price_and_is_cancelled_as_one() {
     let sales = [0, 1, 2].map(|event| theatre.sale(event));
     let totals = sales.map(|sale| sale.price_of_order(order).unwrap().price.total);
     assert_eq!(totals, [3_333, 3_333, 3_334]);
-    theatre.apply(0, Service::CancelSeason { order });
+    theatre.apply(0, Service::CancelSeason { order, by_tiers: false });
     // Run the coordinator's pending steps, which cancel the order in the other events.
     while let Some(step) = theatre.sale(0).next_season_step(order) {
         assert!(onsale_actors::relay::legacy::take_season_step(&theatre, &step, START_MS).await);

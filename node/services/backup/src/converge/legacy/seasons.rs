@@ -190,7 +190,7 @@ impl Ticket<'_> {
         let (order, first) = (self.order, self.terms.first);
         if self.status(first) == SeasonStatus::Sold {
             self.finish();
-            self.send_as(self.terms.partner, first, Service::CancelSeason { order });
+            self.send_as(self.terms.partner, first, Service::CancelSeason { order, by_tiers: false });
         }
         // Decide the first event's open round: abort a purchase, but commit a cancellation.
         if let Some(Season { round, .. }) = self.part(first) {
