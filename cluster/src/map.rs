@@ -124,6 +124,8 @@ pub struct Map {
     pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
     /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
+    /// The IBANs that an operator has named as the platform's. Any other belongs to the organiser that uses it.
+    pub platform_ibans: BTreeSet<String>,
     /// The emails about changes to where money or email goes, by ID.
     pub owner_emails: BTreeMap<u64, Arc<onsale_proto::log::v1::OwnerEmails>>,
     /// The partners' own webhooks, by ID.
@@ -198,6 +200,7 @@ impl Map {
             Change::PutMailServer(put) => self.put_mail_server(put),
             Change::PutPaymentAccount(put) => self.put_payment_account(put),
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
+            Change::SetIbanHolder(set) => self.set_iban_holder(set),
             Change::PutBackup(put) => self.put_backup(put),
             Change::PutKeyring(put) => self.put_keyring(put),
             Change::ReplaceSecret(replace) => self.replace_secret(replace),

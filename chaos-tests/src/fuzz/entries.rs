@@ -168,6 +168,7 @@ fn changes() -> Vec<Change> {
                 ..log::Access::default()
             }),
         }),
+        Change::SetIbanHolder(log::SetIbanHolder { iban: "DE89370400440532013000".to_owned(), is_platform: true }),
         Change::PutBackup(log::PutBackup {
             revision: 1,
             is_on: true,

@@ -155,6 +155,10 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         Change::PutBrake(put) => (super::overrides::audit_subject(put), 0),
         Change::PutRelease(put) => (super::feature_flag::audit_subject(put), 0),
         Change::AppendToTill(till) => (format!("till {}", till.id), 0),
+        Change::SetIbanHolder(set) => {
+            let holder = if set.is_platform { "the platform" } else { "its organiser" };
+            (format!("IBAN {} is held by {holder}", set.iban), 0)
+        }
         Change::PutBackup(put) => (format!("backup {:?}", put.location), 0),
         Change::PutHall(put) => (format!("hall {}", put.id), 0),
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),

@@ -10,6 +10,15 @@ use super::{Map, MapRejection};
 const ACCOUNTS_MAX: usize = 20;
 
 impl Map {
+    pub(super) fn set_iban_holder(&mut self, set: &onsale_proto::log::v1::SetIbanHolder) -> Result<(), MapRejection> {
+        if set.is_platform {
+            self.platform_ibans.insert(set.iban.clone());
+        } else {
+            self.platform_ibans.remove(&set.iban);
+        }
+        Ok(())
+    }
+
     pub fn payment_accounts_of<'a>(&'a self, organiser: &'a str) -> impl Iterator<Item = &'a Arc<PutPaymentAccount>> {
         self.payment_accounts.values().filter(move |it| it.organiser == organiser)
     }

@@ -91,6 +91,7 @@ impl Map {
             identity_providers,
             payment_accounts,
             payment_bindings,
+            platform_ibans,
             keyring,
             series,
             uploads,
@@ -150,6 +151,8 @@ impl Map {
                 tills.insert(till.clone());
             }
         }
+        report.note_kept("holder of IBAN", platform_ibans.symmetric_difference(&later.platform_ibans));
+        platform_ibans.clone_from(&later.platform_ibans);
         // A deleted account may have to refund the orders that come back.
         let mut accounts = payment_accounts.clone();
         for account in accounts.values_mut() {

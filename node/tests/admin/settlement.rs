@@ -107,6 +107,26 @@ fn organiser_keeps_its_tax_and_a_payment_leaves_its_share_alone() {
 }
 
 #[test]
+fn holder_of_an_iban_applies_to_later_events() {
+    let node = TestNode::start();
+    let iban = "DE02120300000000202051";
+    let [first, later] = [(); 2].map(|()| node.add_event(OPERA));
+    let use_iban = |event: u64| {
+        node.put_on_sale(event);
+        let policy = format!("[bank_transfer]\naccount_holder = 'Hall'\niban = '{iban}'\npay_within = '7 days'");
+        node.call_ok("PUT", &format!("/v1/events/{event}/policy"), &policy);
+    };
+    use_iban(first);
+    let holder = json!({ "account": iban, "holder": "platform" });
+    node.post(&format!("/v1/events/{first}/ledger/holders"), &holder.to_string());
+    use_iban(later);
+    node.get(&format!("/v1/events/{later}/ledger/settlement"));
+    // A change of organiser reports whose the IBAN is.
+    let moved = node.call("PATCH", &format!("/v1/events/{later}"), r#"{"organiser":"Jazz"}"#).text();
+    assert!(moved.contains("which belongs to the platform"), "{moved}");
+}
+
+#[test]
 fn former_organiser_keeps_its_debt_until_it_pays_in() {
     let node = TestNode::start();
     let real = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", crate::admin::HALL);

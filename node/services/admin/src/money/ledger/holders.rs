@@ -13,7 +13,9 @@ use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::ledger::holders::{Holders, Holding};
 use onsale_domain::ledger::{Custodian, HolderId};
 use onsale_domain::price::ShortString;
-use onsale_domain::{Payment, Sale};
+use onsale_domain::{Feature, Payment, Sale};
+use onsale_proto::log::v1::SetIbanHolder;
+use onsale_proto::log::v1::map_change::Change;
 use onsale_units::Message;
 
 use crate::Admin;
@@ -81,7 +83,11 @@ impl Admin {
         // An event without an organiser may have been prepared for one, with that organiser's IBAN.
         let next = used.next_iban.filter(|_| !organiser.is_empty());
         let ibans = used.ibans.into_iter().chain(next);
-        let mut holdings = Vec::from_iter(ibans.map(|iban| bank_account(iban, &organiser)));
+        let map = self.map();
+        let mut holdings = Vec::from_iter(ibans.map(|iban| {
+            let holder = if map.platform_ibans.contains(&iban) { "" } else { organiser.as_str() };
+            bank_account(iban, holder)
+        }));
         let mut unknown = Vec::new();
         for name in used.providers {
             match self.providers().holding(SaleId(event_id), name.as_str(), &used.currency) {
@@ -132,8 +138,17 @@ impl Admin {
             None => return Ok(HolderChange { is_used: false }),
         };
         holding.is_override = true;
+        let set = SetIbanHolder { iban: holding.iban.clone(), is_platform: holding.organiser.is_empty() };
         let holdings = vec![holding];
         self.run_service(event_id, key, Service::RecordHolders { holdings }).await?;
+        // Events that begin to use the IBAN later take its holder from the map.
+        let map = self.map();
+        if !set.iban.is_empty()
+            && set.is_platform != map.platform_ibans.contains(&set.iban)
+            && Feature::PlatformIbans.is_active_at(map.log_level())
+        {
+            self.change_map(Change::SetIbanHolder(set)).await?;
+        }
         Ok(HolderChange { is_used: true })
     }
 
