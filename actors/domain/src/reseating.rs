@@ -5,6 +5,7 @@
 //! meaning: changing them needs a new `Feature`.
 
 mod apply;
+mod difference;
 mod hall;
 mod propose;
 

@@ -31,10 +31,12 @@ pub struct MovedOrder {
     numbers: Vec<u16>,
     /// Where each was bought, sorted by number.
     bought: Vec<(u16, SeatRef)>,
+    /// The list price down to which a ticket has been refunded, by number.
+    refunded_to: BTreeMap<u16, i64>,
 }
 
 stored!(MovedOrders: orders last_request);
-stored!(MovedOrder: numbers bought);
+stored!(MovedOrder: [493: 1 refunded_to] numbers bought);
 
 impl MovedOrder {
     fn bought(&self, number: u16) -> Option<SeatRef> {
@@ -92,8 +94,11 @@ impl Sale {
 
     /// Completes a move once the seating has the new places.
     pub(crate) fn finish_move(&mut self, parties: Vec<Party>, moves: &TicketMoves, changes: &mut Vec<Change>) {
-        let mut reordered = BTreeMap::new();
+        let (mut reordered, mut refunds) = (BTreeMap::new(), Vec::new());
         for party in parties {
+            let earlier = party.order.and_then(|id| self.extensions.moved.orders.get(&id));
+            let mut refunded_to = earlier.map(|it| it.refunded_to.clone()).unwrap_or_default();
+            refunds.extend(self.price_difference(&party, &mut refunded_to));
             let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
             tickets.sort_by_key(|(_, ticket)| ticket.to);
             let positions = Vec::from_iter(tickets.iter().map(|it| it.0));
@@ -105,7 +110,7 @@ impl Sale {
                 let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
                 bought.sort_unstable();
                 let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
-                Arc::make_mut(&mut self.extensions.moved.orders).insert(order, MovedOrder { numbers, bought });
+                Arc::make_mut(&mut self.extensions.moved.orders).insert(order, MovedOrder { numbers, bought, refunded_to });
             } else {
                 reordered.insert(party.hold, positions);
             }
@@ -113,6 +118,9 @@ impl Sale {
         self.reorder_checkouts(&reordered);
         self.extensions.moved.last_request = Some(moves.request);
         self.announce_move(moves, changes);
+        for (order, amount) in refunds {
+            self.refund_difference(order, amount);
+        }
     }
 
     /// Keeps the holders and answers of unpaid orders with their tickets, which have no numbers yet.

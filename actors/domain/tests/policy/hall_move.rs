@@ -92,6 +92,20 @@ fn recategorised_seat_entitles_to_the_category_that_was_bought() {
     assert_eq!(event.sale.tickets(order).unwrap()[0].place.section, FIRST + 2);
 }
 
+#[test]
+fn cheaper_place_refunds_the_difference_once() {
+    let mut event = event_in("aa bb");
+    let [dear, cheap] = [0..2, 2..4].map(|seats| event.buy(&[Seats(FIRST, seats)]).unwrap());
+    let total = |event: &TestEvent, order| event.sale.price_of_order(order).unwrap().price.total;
+    let before = [dear, cheap].map(|order| total(&event, order));
+    assert!(before[0] > before[1]);
+    for hall in ["bbbb", "aaaa", "bbbb"] {
+        move_to(&mut event, hall, TicketMoves { allows_worse: true, ..TicketMoves::default() }).unwrap();
+        let refunded = [dear, cheap].map(|order| event.sale.after_sale_record(order).map_or(0, |it| it.returned));
+        assert_eq!(refunded, [before[0] - before[1], 0]);
+    }
+}
+
 fn assigning(party: u128, pairs: &[[(u16, u32); 2]]) -> TicketMoves {
     let places = pairs.iter().map(|it| it.map(|(section, seat)| SeatRef { section, seat }));
     let assigned = places.map(|[from, to]| Assignment { party, from, to }).collect();

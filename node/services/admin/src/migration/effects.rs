@@ -111,6 +111,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         ExchangeAtPublicPrice => when(|sale, _| is_in_use(sale) && sale.price_list().is_some()),
         SeasonReturns => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
         PlatformIbans => vec![],
+        CheaperPlaces => vec![],
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }
