@@ -127,6 +127,22 @@ fn holder_of_an_iban_applies_to_later_events() {
 }
 
 #[test]
+fn event_stays_with_the_organiser_that_would_issue_its_credit_notes() {
+    let node = TestNode::start();
+    let seller = json!({ "name": "Opera Ltd", "address": "1 Old Street", "vat_number": "DE111111111" });
+    node.call_ok("PUT", "/v1/profile?organiser=Opera", &seller.to_string());
+    let real = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", crate::admin::HALL);
+    let counter = Counter::sell_in(node, real["event_id"].as_u64().unwrap());
+    let billing = json!({ "name": "Ada", "billing_address": "Engines Ltd" });
+    counter.node.call_ok("PATCH", &counter.path("ORDER/contact"), &billing.to_string());
+    until("the invoice is filed", || counter.get("ORDER/invoices").to_string().contains("INV-").then_some(()));
+    let move_to_jazz = || counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
+    assert!(move_to_jazz().text().contains("has invoiced orders"));
+    counter.post("ORDER/counter-refund", json!({ "terms": "full", "method": "cash", "reason": "moving" }));
+    assert_eq!(move_to_jazz().status, 200);
+}
+
+#[test]
 fn former_organiser_keeps_its_debt_until_it_pays_in() {
     let node = TestNode::start();
     let real = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", crate::admin::HALL);

@@ -110,7 +110,8 @@ impl Sale {
                 let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
                 bought.sort_unstable();
                 let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
-                Arc::make_mut(&mut self.extensions.moved.orders).insert(order, MovedOrder { numbers, bought, refunded_to });
+                Arc::make_mut(&mut self.extensions.moved.orders)
+                    .insert(order, MovedOrder { numbers, bought, refunded_to });
             } else {
                 reordered.insert(party.hold, positions);
             }

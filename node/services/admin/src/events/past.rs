@@ -31,6 +31,13 @@ fn has_unpaid_invoice(sale: &Sale) -> bool {
     latest.any(|it| !it.is_credit_note && sale.is_awaited(it.order))
 }
 
+/// Returns whether a refund could still need a credit note for a tax invoice.
+fn has_refundable_invoice(sale: &Sale) -> bool {
+    let all = sale.extensions().invoices.values();
+    let mut latest = all.filter_map(|filed| filed.documents.last());
+    latest.any(|it| !it.heading.is_receipt && sale.order(it.order).is_some() && sale.refundable(it.order) != Ok(0))
+}
+
 /// Returns why a new organiser would have to pay the debts of the old one.
 fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
     let mut debtors =
@@ -41,6 +48,8 @@ fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
         Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
     } else if leaves_cash_behind && has_unpaid_invoice(sale) && !sale.rules().test_mode {
         Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
+    } else if leaves_cash_behind && has_refundable_invoice(sale) && !sale.rules().test_mode {
+        Some("its organiser has invoiced orders, and must also book their refunds. Create a new event instead")
     } else {
         None
     }
