@@ -205,6 +205,9 @@ fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     assert_eq!(ann.get(&agency_payout)["is_asked_of_partner"], true);
     assert_eq!(ann.refusal(&agency_payout, cash.clone()), "FORBIDDEN");
     ann.post(&agency_payout, json!({ "amount": 2_050, "method": "cash", "instead_of_partner": true }));
+    until("the audit log names the choice", || {
+        node.get("/v1/audit").to_string().contains("unsafe choice: a refund is paid instead").then_some(())
+    });
     assert_eq!(ann.post(&format!("{till}/close"), json!({ "counted": 5_900 }))["difference"], 0);
     assert_eq!(pay(), 200, "a retry succeeds after the till is closed");
 

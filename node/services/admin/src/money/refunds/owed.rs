@@ -197,7 +197,9 @@ pub async fn pay_out(
     let tender = current_tender(admin, user, event_id, body.method.into()).await;
     admin.add_house_box_office(user).await?;
     let command = Service::PayOut { order, amount, tender };
-    let mut result = admin.run_service(event_id, key, command).await;
+    let choices = Vec::from_iter(body.instead_of_partner.then_some("a refund is paid instead of its partner"));
+    let organiser = admin.event_entry(event_id)?.organiser;
+    let mut result = admin.choose_unsafely(&organiser, &choices, admin.run_service(event_id, key, command)).await;
     // The amount must equal the debt, so a mismatch usually means that a colleague has just paid it.
     if let Err(Refusal::Problem(problem)) = &mut result
         && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
