@@ -34,6 +34,8 @@ pub(crate) const AUDITED_VALUES: Level = 4;
 pub const SAFE_DEFAULTS: Level = 5;
 /// A backup stores a large snapshot as several objects.
 pub const SNAPSHOT_PARTS: Level = 4;
+/// The map records sign-outs and used sign-in emails.
+pub const REVOKED_TOKENS: Level = 5;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
 pub const fn first_release(level: Level) -> &'static str {

@@ -26,6 +26,7 @@ mod payment_account;
 mod profile;
 mod rehearsal;
 mod rejection;
+mod revoked_tokens;
 mod rewind;
 mod sale;
 mod second_factor;
@@ -63,6 +64,7 @@ pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use profile::Profile;
 pub use rejection::MapRejection;
+pub use revoked_tokens::{RevokedTokens, TokenId, TokenList, TokenScope};
 pub use rewind::{RewindReport, UndoneChanges};
 pub use sale::{SaleEntry, SaleState};
 pub use second_factor::differs_only_by_attempts;
@@ -117,6 +119,8 @@ pub struct Map {
     pub identity_providers: BTreeMap<String, PutIdentityProvider>,
     /// The organisers whose members must have a second factor.
     pub second_factor_teams: BTreeSet<String>,
+    /// Sessions that were signed out, and sign-in emails that were used.
+    pub revoked_tokens: RevokedTokens,
     /// Makes the IDs that are derived from partners' references unpredictable. It is set once, at their first use.
     pub reference_salt: bytes::Bytes,
     pub sellers: Arc<Sellers>,
@@ -166,6 +170,7 @@ impl Map {
             Change::RequireSecondFactor(put) => self.require_second_factor(put),
             Change::ChangeSellers(change) => self.change_sellers(change),
             Change::RevokeKey(revoke) => self.revoke_key(revoke),
+            Change::RevokeTokens(revoke) => self.revoked_tokens.revoke(revoke),
             Change::PutPassKey(put) => self.put_pass_key(put),
             Change::PutTrust(put) => self.put_trust(put),
             Change::RaiseLevel(raise) => self.raise_level(raise),

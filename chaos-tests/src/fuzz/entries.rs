@@ -192,6 +192,14 @@ fn changes() -> Vec<Change> {
         }),
         Change::SetReferenceSalt(vec![7; 16].into()),
         Change::RequireSecondFactor(log::RequireSecondFactor { organiser: "us".to_owned(), is_required: true }),
+        Change::RevokeTokens(log::RevokeTokens {
+            now_ms: 1,
+            revocations: vec![log::TokenRevocation {
+                kind: log::TokenKind::BuyerSession.into(),
+                partner_id: Some(1),
+                token: Some(log::RevokedToken { issued_at_ms: 1, nonce: 2, expires_at_ms: 3, claim: 4 }),
+            }],
+        }),
         Change::RevokeKey(log::RevokeKey { key_id: "00010203".to_owned() }),
         node(2, log::NodeState::Draining),
         Change::RemoveNode(log::RemoveNode { node_id: 2 }),

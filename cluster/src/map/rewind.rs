@@ -86,6 +86,7 @@ impl Map {
             owner_emails,
             webhooks,
             second_factor_teams,
+            revoked_tokens,
             reference_salt,
             mail_servers,
             identity_providers,
@@ -119,6 +120,7 @@ impl Map {
             second_factor_teams.symmetric_difference(&later.second_factor_teams),
         );
         second_factor_teams.clone_from(&later.second_factor_teams);
+        revoked_tokens.clone_from(&later.revoked_tokens);
         // Orders that are reinstated later were derived with it.
         reference_salt.clone_from(&later.reference_salt);
         let mut kept = super::Sellers::clone(&later.sellers);

@@ -56,6 +56,19 @@ fn writes_with_a_cookie_need_the_console_header() {
 }
 
 #[test]
+fn signing_out_ends_only_that_session_on_every_node() {
+    let (ended, other) = (cookie(), cookie());
+    let status = |cookie: &str, node| ApiCall::anonymous("GET", "/v1/events").header("cookie", cookie).send(node).status;
+    let sign_out = || ApiCall::anonymous("DELETE", "/v1/session").header("cookie", &ended).header(CSRF.0, CSRF.1);
+    assert_eq!(sign_out().send(1).status, 204);
+    for node in 0..3 {
+        until("the node refuses the session", || (status(&ended, node) == 401).then_some(()));
+        assert_eq!(status(&other, node), 200);
+    }
+    assert_eq!(sign_out().send(2).status, 204, "a second sign-out is harmless");
+}
+
+#[test]
 fn live_stream_resumes_from_a_revision_or_sends_a_snapshot() {
     let (cookie, event) = (cookie(), create_event("Live"));
     let block = |seat| {

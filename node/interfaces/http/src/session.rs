@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use actix_web::http::Method;
-use actix_web::http::header::SET_COOKIE;
+use actix_web::http::header::{HeaderValue, SET_COOKIE};
 use actix_web::web::Data;
-use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
+use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder, ResponseError as _};
 use onsale_admin::Admin;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 use serde::{Deserialize, Serialize};
 
 use crate::call::{Body, Call, Response, credential, task_failed};
-use crate::cookie::check_csrf;
+use crate::cookie::{check_csrf, session_token};
 use crate::login::{SESSION_TTL, no_store};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
@@ -39,7 +39,7 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<ConfirmPassword>().response::<Session>()
         .summary("Allows sensitive changes for ten minutes. Requires a member's session and the header X-Onsale-Console.");
     routes.public(Method::DELETE, "/v1/session", |route| route.to(sign_out))
-        .summary("Signs out by removing the session cookie from the browser.");
+        .summary("Ends the session in the cookie on every node, and removes the cookie.");
 }
 
 /// Credentials: an API key or token, a username and password, or the secret of the link printed at first start.
@@ -179,9 +179,19 @@ async fn show(call: Call) -> Response {
 
 async fn sign_out(request: HttpRequest, app: Data<AppState>) -> Response {
     check_csrf(&request)?;
-    let mut response = HttpResponse::NoContent();
-    for name in app.admin.cookie_names() {
-        response.append_header((SET_COOKIE, set_cookie(&request, &app.admin, &name, "", 0)));
+    let mut response = HttpResponse::NoContent().finish();
+    if let Some(token) = session_token(&request, &app.admin) {
+        let (admin, token) = (Arc::clone(&app.admin), token.to_owned());
+        let work = app.runtime.spawn(async move { admin.end_session(&token).await });
+        if let Err(problem) = work.await.map_err(task_failed)? {
+            response = problem.error_response();
+        }
     }
-    Ok(response.finish())
+    // The cookie goes even if the cluster cannot record the sign-out, because the next person may use this browser.
+    for name in app.admin.cookie_names() {
+        if let Ok(cookie) = HeaderValue::try_from(set_cookie(&request, &app.admin, &name, "", 0)) {
+            response.headers_mut().append(SET_COOKIE, cookie);
+        }
+    }
+    Ok(response)
 }

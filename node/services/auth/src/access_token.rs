@@ -6,6 +6,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ed25519_dalek::{Signer as _, SigningKey};
+use onsale_cluster::map::TokenId;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -40,6 +41,8 @@ struct Body {
     /// When the person last proved who they are, in Unix seconds. Only a person's console session has it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     auth_time: Option<u64>,
+    /// A random number that tells apart the sessions which begin in one second. Tokens of release 0.4 have none.
+    sid: Option<u32>,
 }
 
 /// The claims of a verified token.
@@ -52,9 +55,16 @@ pub struct AccessClaims {
     /// Whether this is a person's console session.
     pub is_console: bool,
     digest: String,
+    issued_s: u64,
+    sid: u32,
 }
 
 impl AccessClaims {
+    /// Returns the ID under which a sign-out revokes the token, and all that `resign` has made from it.
+    pub fn id(&self) -> TokenId {
+        TokenId { issued_at_ms: self.issued_s.saturating_mul(1000), nonce: self.sid.into() }
+    }
+
     /// Returns whether the token was issued for the key with this fingerprint.
     pub fn is_for(&self, fingerprint: &[u8]) -> bool {
         self.digest == digest(fingerprint)
@@ -75,8 +85,6 @@ pub fn sign(
     now_ms: u64,
     authenticated_ms: Option<u64>,
 ) -> Option<(String, u64)> {
-    let key = keys.first()?;
-    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
     let ends_ms = now_ms + ttl.as_millis() as u64;
     let body = Body {
         iss: ISSUER.into(),
@@ -86,14 +94,36 @@ pub fn sign(
         exp: ends_ms / 1000,
         key: digest(fingerprint),
         auth_time: authenticated_ms.map(|at_ms| at_ms.min(now_ms) / 1000),
+        sid: Some(u32::from_be_bytes(crate::secret::random().ok()?)),
     };
+    Some((encode(keys, &body)?, ends_ms))
+}
+
+/// Signs a console session again for a key's new fingerprint. It keeps its ID and its expiry.
+pub fn resign(keys: &[PassKey], session: &AccessClaims, fingerprint: &[u8]) -> Option<(String, u64)> {
+    let body = Body {
+        iss: ISSUER.into(),
+        aud: ISSUER.into(),
+        sub: session.key_id.clone(),
+        iat: session.issued_s,
+        exp: session.ends_ms / 1000,
+        key: digest(fingerprint),
+        auth_time: Some(session.authenticated_ms / 1000),
+        sid: Some(session.sid),
+    };
+    Some((encode(keys, &body)?, session.ends_ms))
+}
+
+fn encode(keys: &[PassKey], body: &Body) -> Option<String> {
+    let key = keys.first()?;
+    let header = Header { alg: ALGORITHM, kid: &key.key_id, typ: TYPE };
     let mut text = URL_SAFE_NO_PAD.encode(serde_json::to_vec(&header).ok()?);
     text.push('.');
-    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(&body).ok()?, &mut text);
+    URL_SAFE_NO_PAD.encode_string(serde_json::to_vec(body).ok()?, &mut text);
     let signature = SigningKey::from_bytes(&key.secret).sign(text.as_bytes());
     text.push('.');
     URL_SAFE_NO_PAD.encode_string(signature.to_bytes(), &mut text);
-    Some((text, ends_ms))
+    Some(text)
 }
 
 /// Verifies a token that this cluster has signed.
@@ -115,12 +145,16 @@ pub fn read(keys: &[PassKey], token: &str, now_ms: u64) -> Result<AccessClaims, 
     } else if body.iat.saturating_mul(1000) > now_ms.saturating_add(CLOCK_SKEW_MS) {
         Err(Refused::NotYet)
     } else {
+        let derived_sid = || u32::from_be_bytes(Sha256::digest(&body.sub).first_chunk().copied().unwrap_or_default());
+        let sid = body.sid.unwrap_or_else(derived_sid);
         Ok(AccessClaims {
             key_id: body.sub,
             ends_ms,
             authenticated_ms: body.auth_time.unwrap_or(body.iat).saturating_mul(1000),
             is_console: body.auth_time.is_some(),
             digest: body.key,
+            issued_s: body.iat,
+            sid,
         })
     }
 }
@@ -163,6 +197,29 @@ mod tests {
         assert_eq!(read(NOW_MS - 60_000), Err(Refused::NotYet));
         let others = [PassKey::new([3; 32], 0)];
         assert_eq!(super::read(&others, &token, NOW_MS), Err(Refused::Invalid));
+    }
+
+    #[test]
+    fn session_has_its_own_id_and_keeps_it_when_signed_again() {
+        let claims = |token: &str| read(&keys(), token, NOW_MS).unwrap();
+        let session = || claims(&sign(&keys(), "anna", b"old", TTL, NOW_MS, Some(NOW_MS)).unwrap().0);
+        let first = session();
+        assert_ne!(first.id(), session().id());
+        let again = claims(&resign(&keys(), &first, b"new").unwrap().0);
+        assert_eq!((again.id(), again.ends_ms), (first.id(), first.ends_ms));
+        assert!(again.is_for(b"new"));
+    }
+
+    #[test]
+    fn token_of_an_earlier_release_has_an_id() {
+        let claims = |sub: &str| {
+            let (iat, exp) = (NOW_MS / 1000, NOW_MS / 1000 + 600);
+            let body = serde_json::json!({ "iss": ISSUER, "aud": ISSUER, "sub": sub, "iat": iat, "exp": exp, "key": "" });
+            let token = encode(&keys(), &serde_json::from_value(body).unwrap()).unwrap();
+            read(&keys(), &token, NOW_MS).unwrap()
+        };
+        assert_eq!(claims("anna").id(), claims("anna").id());
+        assert_ne!(claims("anna").id(), claims("ben").id());
     }
 
     #[test]

@@ -10,9 +10,11 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
+use onsale_cluster::map::TokenId;
 use subtle::ConstantTimeEq as _;
 use tokio::sync::watch;
 
+use crate::access_token::AccessClaims;
 use crate::identity::{Caller, Identity, KeyRecord, Refused};
 use crate::issuer::Issuers;
 use crate::pass::PassKey;
@@ -36,6 +38,11 @@ pub trait Keys: Send + Sync + 'static {
 
     /// Returns whether a partner is an agent that an organiser has created.
     fn is_agent(&self, _partner: onsale_domain::ids::PartnerId) -> bool {
+        false
+    }
+
+    /// Returns whether a session has been signed out.
+    fn is_signed_out(&self, _session: TokenId) -> bool {
         false
     }
 
@@ -176,7 +183,7 @@ impl Authenticator {
         let issuer = access_token::issuer_of(text).ok_or(Refused::Invalid)?;
         match issuer.as_str() {
             access_token::ISSUER => {
-                let claims = access_token::read(&self.keys.signing_keys(), text, now_ms)?;
+                let claims = self.read_token(text, now_ms)?;
                 // A single sign-on session has no stored key. Its token carries the roles.
                 if let Some(person) = self.issuers.session(&claims) {
                     let is_ready = self.keys.are_known();
@@ -197,6 +204,12 @@ impl Authenticator {
             _ if !self.keys.are_known() => Err(Refused::Unknown),
             other => self.issuers.read(other, text, now_ms),
         }
+    }
+
+    /// Verifies one of the cluster's own tokens, without looking up its key.
+    pub fn read_token(&self, token: &str, now_ms: u64) -> Result<AccessClaims, Refused> {
+        let claims = access_token::read(&self.keys.signing_keys(), token, now_ms)?;
+        if self.keys.is_signed_out(claims.id()) { Err(Refused::Ended) } else { Ok(claims) }
     }
 
     fn record(&self, key_id: &str) -> Result<KeyRecord, Refused> {

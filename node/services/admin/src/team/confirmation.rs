@@ -3,15 +3,13 @@
 //! The session's token says when the password was entered, so every node decides alike, whether the token arrives in a
 //! cookie or in a header. The HTTP API sets it for the request's task, as it does the audit log's author.
 
-use std::time::Duration;
-
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::access_token::{self, AccessClaims};
 use onsale_auth::pass::{PassKey, PassKeys as _};
 use onsale_cluster::map::ApiKey;
 use onsale_units::message;
 
-use crate::team::login::{Token, throttled};
+use crate::team::login::{Token, no_signing_key, throttled};
 use crate::team::members::member;
 use crate::{Admin, auth_problem};
 
@@ -60,7 +58,7 @@ impl Admin {
             return Err(Problem::bad_request(message!("team.current")));
         }
         session.authenticated_ms = self.router().latest_ms();
-        self.continue_session(&user, &session).await
+        self.continue_session(&user, &session)
     }
 
     /// Returns the team member whose session this is.
@@ -75,14 +73,15 @@ impl Admin {
     }
 
     /// Signs a session again, without extending it.
-    pub(super) async fn continue_session(&self, user: &ApiKey, session: &AccessClaims) -> Result<Token, Problem> {
-        let left_ms = session.ends_ms.saturating_sub(self.router().latest_ms());
-        self.user_token(user, Duration::from_millis(left_ms), Some(session.authenticated_ms)).await
+    pub(super) fn continue_session(&self, user: &ApiKey, session: &AccessClaims) -> Result<Token, Problem> {
+        access_token::resign(&self.router().pass_keys(), session, &user.fingerprint()).ok_or_else(no_signing_key)
     }
 }
 
 #[cfg(test)]
 mod tests {
+    use std::time::Duration;
+
     use super::*;
 
     #[test]

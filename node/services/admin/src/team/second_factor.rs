@@ -198,7 +198,7 @@ impl Admin {
         let after = with_factor(&before, Some(factor));
         self.replace_own_key(&before, &after, "/v1/second-factor").await?;
         self.email_member(&after, "second_factor_set").await;
-        let token = self.continue_session(&after, &session).await?;
+        let token = self.continue_session(&after, &session)?;
         Ok((token, RecoveryCodes { recovery_codes }))
     }
 
@@ -222,7 +222,7 @@ impl Admin {
             self.replace_own_key(&before, &user, "/v1/second-factor-removal").await?;
             self.email_member(&user, "second_factor_removed").await;
         }
-        self.continue_session(&user, &session).await
+        self.continue_session(&user, &session)
     }
 
     /// Removes a member's factor. A manager can already reset the password, so this needs an operator.

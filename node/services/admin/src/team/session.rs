@@ -1,5 +1,5 @@
-//! Starts console sessions. A session is an access token in a cookie, issued for an API key, a password, or the sign-in
-//! link that a new cluster prints.
+//! Starts and ends console sessions. A session is an access token in a cookie, issued for an API key, a password, or the
+//! sign-in link that a new cluster prints.
 
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
@@ -9,6 +9,10 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::secret::random;
 use onsale_auth::{Identity, access_token, key};
+use onsale_cluster::level;
+use onsale_cluster::map::TokenScope;
+use onsale_proto::log::v1::RevokeTokens;
+use onsale_proto::log::v1::map_change::Change;
 use subtle::ConstantTimeEq as _;
 
 use crate::Admin;
@@ -78,12 +82,29 @@ impl Admin {
         }
     }
 
+    /// Ends a session on every node. One that has already ended is left alone.
+    pub async fn end_session(&self, token: &str) -> Result<(), Problem> {
+        let now_ms = self.parts.components.wall.confirmed_ms();
+        let Ok(session) = self.authenticator().read_token(token, self.now_ms()) else {
+            return Ok(());
+        };
+        if self.map().log_level() < level::REVOKED_TOKENS {
+            return Ok(());
+        }
+        let revocations = vec![TokenScope::STAFF.revocation(session.id(), session.ends_ms, 0)];
+        match self.change_map(Change::RevokeTokens(RevokeTokens { now_ms, revocations })).await {
+            Ok(()) => Ok(()),
+            Err(Refusal::Problem(problem)) => Err(problem),
+            Err(Refusal::Elsewhere { .. }) => Err(Problem::unknown_outcome()),
+        }
+    }
+
     /// Verifies a token that was issued for `http.operator_key`, which is not in the cluster map.
     /// That configured key is called the *first operator*.
     pub(crate) fn session_of_first_operator(&self, token: &str) -> Option<Identity> {
         let first = Identity::first_operator();
         let secret = self.parts.settings.operator_key.as_bytes();
-        let claims = access_token::read(&self.router().pass_keys(), token, self.now_ms()).ok()?;
+        let claims = self.authenticator().read_token(token, self.now_ms()).ok()?;
         let is_valid = !secret.is_empty() && *claims.key_id == *first.key_id && claims.is_for(secret);
         is_valid.then_some(first)
     }

@@ -45,7 +45,7 @@ impl IssuerConfig {
         let token = token.context("the signing key is not available yet. Try again shortly")?;
         ensure!(
             token.0.len() <= PASS_LEN_MAX,
-            "the account's name, subject, issuer and organiser exceed about 450 bytes together. Shorten one of them"
+            "the account's name, subject, issuer and organiser exceed about 430 bytes together. Shorten one of them"
         );
         Ok(token)
     }

@@ -11,7 +11,7 @@ use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use onsale_cluster::Cluster;
 use onsale_cluster::level::{self, Level};
-use onsale_cluster::map::{Map, SaleEntry, SaleState, TrustPurpose};
+use onsale_cluster::map::{Map, SaleEntry, SaleState, TokenId, TokenScope, TrustPurpose};
 use onsale_cluster::types::NodeId;
 use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
 use tokio::sync::watch;
@@ -318,6 +318,10 @@ impl Keys for ClusterRouter {
 
     fn now_ms(&self) -> u64 {
         self.sales.latest_ms()
+    }
+
+    fn is_signed_out(&self, session: TokenId) -> bool {
+        self.map().is_some_and(|map| map.revoked_tokens.contains(TokenScope::STAFF, session))
     }
 
     fn is_agent(&self, partner: PartnerId) -> bool {
