@@ -57,6 +57,7 @@ mod shop_calls;
 mod shop_health;
 mod shop_hosting;
 mod shop_search;
+mod shop_sign_in;
 mod sites;
 mod slots;
 mod team;

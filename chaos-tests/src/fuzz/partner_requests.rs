@@ -148,6 +148,8 @@ messages! {
     106 ReportVisitsRequest => query::<pb::ReportVisitsRequest>;
     107 JoinBatchRequest => query::<pb::JoinBatchRequest>;
     108 MultiplexRequest => query::<pb::MultiplexRequest>;
+    109 RevokeTokenRequest => query::<pb::RevokeTokenRequest>;
+    110 ListRevokedTokensRequest => query::<pb::ListRevokedTokensRequest>;
 }
 
 /// Decodes a message, and asserts that it survives a round trip.

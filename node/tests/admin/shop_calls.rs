@@ -10,7 +10,7 @@ use crate::admin::matrix::fixture::{OPERA, PRICES, ROOM, TestNode};
 
 /// The calls that do not grow with the number of buyers, because they are cached or periodic.
 const SHARED: &str = "announce_shop get_inventory get_offer get_price_list get_profile get_room get_seat_map get_seats \
-                      list_offers list_pass_keys multiplex probe_sales report_visits watch_seats";
+                      list_offers list_pass_keys list_revoked_tokens multiplex probe_sales report_visits watch_seats";
 
 pub struct Buyer<'a> {
     pub node: &'a TestNode,

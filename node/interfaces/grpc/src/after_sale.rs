@@ -450,6 +450,17 @@ impl AfterSaleService for AfterSale {
         crate::sign_in::send_link(&self.port, &request).map(Response::new)
     }
 
+    async fn revoke_token(&self, request: Request<pb::RevokeTokenRequest>) -> RpcResult<pb::RevokeTokenResponse> {
+        crate::revoked_tokens::revoke(&self.port, request).await.map(Response::new)
+    }
+
+    async fn list_revoked_tokens(
+        &self,
+        request: Request<pb::ListRevokedTokensRequest>,
+    ) -> RpcResult<pb::ListRevokedTokensResponse> {
+        crate::revoked_tokens::list(&self.port, &request).map(Response::new)
+    }
+
     async fn get_erasure(&self, request: Request<pb::GetErasureRequest>) -> RpcResult<pb::GetErasureResponse> {
         privacy::erasure(&self.port, &request).map(Response::new)
     }

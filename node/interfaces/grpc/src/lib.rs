@@ -45,6 +45,7 @@ mod profile;
 mod reads;
 mod references;
 mod referrals;
+mod revoked_tokens;
 mod sales;
 mod season;
 mod seat_labels;
@@ -109,6 +110,7 @@ pub struct Partners {
     refusal_limit: Arc<RateLimit<PartnerId>>,
     joins: Arc<JoinLimiter>,
     labels: Arc<seat_labels::LabelCache>,
+    revocations: Arc<onsale_engine::revocations::Revocations>,
     shedder: Arc<Shedder>,
     pass_keys: Arc<dyn PassKeys>,
     risk: Arc<dyn RiskScorer>,
@@ -147,6 +149,7 @@ impl Partners {
             risk: Arc::new(Rules::new(config.risk)),
             challenge: Arc::new(ProofOfWork),
             labels: Arc::default(),
+            revocations: Arc::default(),
             pass_keys,
             config: Arc::new(config),
             auth,

@@ -114,6 +114,7 @@ const fn row(method: usize) -> Policy {
         // A mail provider does not repeat a one-click request.
         rpc::WITHDRAW_CONSENT => (Right::Sell, Scope::Listing, CORE),
         rpc::SEND_LINK => (Right::Sell, Scope::Event, Some(Holds)),
+        rpc::REVOKE_TOKEN | rpc::LIST_REVOKED_TOKENS => (Right::Sell, Scope::Listing, CORE),
         rpc::ANNOUNCE_SHOP => (Right::Sell, Scope::Listing, CORE),
         rpc::LIST_WEBHOOKS | rpc::TEST_WEBHOOK => (Right::Sell, Scope::Listing, Some(Watching)),
         rpc::CREATE_WEBHOOK

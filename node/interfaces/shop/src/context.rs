@@ -40,6 +40,8 @@ pub struct Request {
     pub form_token: String,
     pub form_key: OnceLock<Bytes>,
     pub buyer: OnceLock<[u8; 16]>,
+    /// Whether the session in the cookie has ended. It is set before the handler runs.
+    pub is_signed_out: OnceLock<bool>,
     /// The waiting-room pass that this request has claimed, with its event.
     pub pass: OnceLock<(u64, onsale_proto::channel::v1::ClaimResponse)>,
     /// The refusal of this request's hold, if that costs more than the buyer saw.

@@ -51,6 +51,7 @@ mod questions;
 mod queue;
 mod repeats;
 mod response;
+mod revocations;
 mod routes;
 mod sandbox;
 mod seats;

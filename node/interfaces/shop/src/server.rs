@@ -255,6 +255,7 @@ impl Server {
     async fn serve_post(&self, cx: &Context, route: &'static Route) -> Reply {
         if route.pattern != crate::consents::ONE_CLICK {
             cx.check_form()?;
+            sign_in::check_session(cx).await?;
             limit_requests(cx, route, &FORMS)?;
         }
         let permit = self.0.posts.clone().try_acquire_owned();
@@ -296,6 +297,7 @@ fn limit_requests(cx: &Context, route: &Route, limit: &Limit) -> Result<(), Erro
 }
 
 async fn serve_private(cx: &Context, route: &Route) -> Reply {
+    sign_in::check_session(cx).await?;
     limit_requests(cx, route, &PAGES)?;
     run(route, cx.clone()).await
 }

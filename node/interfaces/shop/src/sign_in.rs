@@ -1,6 +1,7 @@
 //! The buyer's verified email address, and the rate limits that count a signed-in person apart from their network.
 
 use crate::prelude::*;
+use crate::revocations;
 
 const COOKIE: &str = "account";
 const HOUR: Duration = Duration::from_secs(3_600);
@@ -27,18 +28,48 @@ const SIGN_INS_TO_MAILBOX: Limit = Limit::new("sign_ins_to_mailbox", 16, HOUR);
 
 /// Returns the address with which this browser is signed in.
 pub fn email(cx: &Context) -> Option<String> {
-    normalize_email(&cx.unseal::<String>(COOKIE, cx.cookie(COOKIE)?).ok()?)
+    let cookie = cx.cookie(COOKIE).filter(|_| cx.request().is_signed_out.get() != Some(&true))?;
+    // The session's ID follows the address.
+    normalize_email(&cx.unseal::<String>(COOKIE, cookie).ok()?)
 }
 
-pub(crate) fn start_session(cx: &Context, email: &str, is_remembered: bool) {
+/// Returns the ID of the session in the cookie, unless that has expired.
+fn session(cx: &Context) -> Option<api::BuyerToken> {
+    let cookie = cx.cookie(COOKIE)?;
+    if let Ok((_, issued_at_ms, nonce)) = cx.unseal::<(String, u64, u64)>(COOKIE, cookie) {
+        return Some(api::BuyerToken { issued_at_ms, nonce });
+    }
+    // A cookie of release 0.4 has only the address. Its ID must not change when the secrets are rotated.
+    cx.unseal::<String>(COOKIE, cookie).ok()?;
+    let hash = ring::digest::digest(&ring::digest::SHA256, cookie.as_bytes());
+    Some(api::BuyerToken { issued_at_ms: 0, nonce: revocations::nonce(hash.as_ref().first_chunk()?) })
+}
+
+/// Makes this request anonymous if its session has been signed out.
+pub(crate) async fn check_session(cx: &Context) -> Result<(), Error> {
+    if let Some(session) = session(cx) {
+        let has_ended = revocations::has_ended(cx, session).await?;
+        cx.request().is_signed_out.get_or_init(|| has_ended);
+    }
+    Ok(())
+}
+
+/// A session has the ID of the email that began it, so a form that is posted again cannot outlive a sign-out.
+pub(crate) fn start_session(cx: &Context, email: &str, id: api::BuyerToken, is_remembered: bool) {
     let lifetime = is_remembered.then_some(REMEMBERED);
     let expires_at_ms = now_ms() + lifetime.unwrap_or(SESSION).as_millis() as u64;
-    cx.set_cookie(COOKIE, &cx.seal(COOKIE, &email, expires_at_ms), lifetime);
+    cx.set_cookie(COOKIE, &cx.seal(COOKIE, &(email, id.issued_at_ms, id.nonce), expires_at_ms), lifetime);
 }
 
-pub(crate) fn end_session(cx: &Context) {
+/// Ends the session on every instance. The cookies go even if that fails.
+pub(crate) async fn end_session(cx: &Context) -> Result<(), Error> {
     for cookie in [COOKIE, LONG_NEXT_COOKIE, EXCHANGE_QUEUE_COOKIE] {
         cx.set_cookie(cookie, "", Some(Duration::ZERO));
+    }
+    match session(cx) {
+        // The hour covers a session that the same email starts again before it expires.
+        Some(session) => revocations::end_session(cx, session, REMEMBERED + HOUR).await,
+        None => Ok(()),
     }
 }
 

@@ -44,6 +44,7 @@ pub mod profile;
 pub mod providers;
 pub mod recommend;
 pub mod resolver;
+pub mod revocations;
 pub mod routing;
 pub mod season;
 pub mod seat_names;

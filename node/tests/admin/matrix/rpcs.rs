@@ -302,6 +302,14 @@ impl Row for Rpc {
                 };
                 rpc_sample(node, label, request)
             }
+            "revoke_token" => {
+                let (kind, token) = (pb::BuyerTokenKind::Session.into(), Some(pb::BuyerToken::default()));
+                rpc_sample(node, label, pb::RevokeTokenRequest { kind, token, remaining_s: 60, claim: 1 })
+            }
+            "list_revoked_tokens" => {
+                let kind = pb::BuyerTokenKind::Session.into();
+                rpc_sample(node, label, pb::ListRevokedTokensRequest { kind, ..Default::default() })
+            }
             "send_link" => {
                 for_event!(SendLinkRequest, idempotency_key: id(), mail: format!("{event_id}@example.org"), url: "https://shop.example".into(), valid_minutes: 15)
             }

@@ -83,7 +83,7 @@ pub async fn erase(cx: Context) -> Reply {
     if cx.is_post() && cx.has("confirm") {
         let person = rate_limited_person(&cx, &email)?;
         cx.call(api::EraseSubjectRequest { person }).await?;
-        sign_in::end_session(&cx);
+        sign_in::end_session(&cx).await?;
         return cx.redirect("/orders?done=erased");
     }
     let title = cx.t("orders.data.erase");

@@ -1,16 +1,20 @@
-//! Signing in with a link or a code from an email. Nothing is stored, and no order is looked up before the sign-in.
+//! Signing in with a link or a code from an email. Each email works once, and no order is looked up before the sign-in.
 
 use serde::{Deserialize, Serialize};
 
 use super::recent;
 use crate::prelude::*;
-use crate::{proof_of_work, sign_in};
+use crate::{proof_of_work, revocations, sign_in};
 
 const VALID_MINUTES: u64 = 15;
 const MINUTE_MS: u64 = 60_000;
 /// Crockford's base 32, which has no letters that look like digits.
 const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 const CODE_LENGTH: usize = 10;
+/// How often one address can sign in with emails of the same minute. Each has a serial number below this.
+const SERIALS: u8 = 8;
+/// How long a used email is remembered. It covers instances whose clocks differ.
+const USED_FOR: Duration = Duration::from_secs(2 * VALID_MINUTES * 60);
 
 /// Limits sign-in emails per address. Its owner is never locked out, because the codes already sent still work.
 const EMAILS: Limit = Limit::new("sign_in_emails", 3, Duration::from_secs(VALID_MINUTES * 60));
@@ -29,9 +33,20 @@ struct Attempt {
 }
 
 impl Attempt {
-    fn finish(&self, cx: &Context) -> Reply {
-        sign_in::start_session(cx, &self.email, cx.has("remember"));
-        Ok(Response::redirect(&sign_in::destination(cx, &self.next)))
+    /// Uses up an email and starts its session. Returns `None` if it has already been used.
+    async fn finish(&self, cx: &Context, id: api::BuyerToken) -> Result<Option<Response>, Error> {
+        if !revocations::use_sign_in(cx, id, USED_FOR).await? {
+            return Ok(None);
+        }
+        sign_in::start_session(cx, &self.email, id, cx.has("remember"));
+        Ok(Some(Response::redirect(&sign_in::destination(cx, &self.next))))
+    }
+
+    /// Returns the first serial number of this minute whose email has not been used.
+    async fn unused_serial(&self, cx: &Context) -> Result<u8, Error> {
+        let id = |serial| email_id(cx, &self.email, self.minute, serial);
+        let used = revocations::used_sign_ins(cx, (0..SERIALS).map(id).collect()).await?;
+        (0..SERIALS).find(|serial| !used.contains(&id(*serial))).ok_or(Error::TooMany(Duration::from_millis(MINUTE_MS)))
     }
 
     fn resend_form(&self, cx: &Context) -> Markup {
@@ -118,15 +133,16 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
     if !proof_of_work::is_solved(cx, &attempt.email) {
         sign_in::limit_sign_ins(cx, &attempt.email)?;
     }
-    let mut code = code(cx, &attempt.email, attempt.minute);
+    let serial = attempt.unused_serial(cx).await?;
+    let mut code = code(cx, &attempt.email, attempt.minute, serial);
     code.insert(CODE_LENGTH / 2, '-');
     let request = api::SendLinkRequest {
         event_id: attempt.event_id,
-        idempotency_key: cx.idempotency_key(&attempt.minute.to_string()),
+        idempotency_key: cx.idempotency_key(&format!("{} {serial}", attempt.minute)),
         mail: attempt.email.clone(),
         language: cx.reader_tag(),
         // The token itself never expires. `link_page` checks `minute` instead, so that it can offer a new email.
-        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", attempt, u64::MAX))),
+        url: cx.absolute_url(format!("/sign-in/link/{}", cx.seal("sign-in link", &(attempt, serial), u64::MAX))),
         code,
         valid_minutes: VALID_MINUTES as u32,
     };
@@ -134,8 +150,16 @@ async fn send_email(cx: &Context, attempt: &Attempt) -> Result<(), Error> {
     Ok(())
 }
 
-fn code(cx: &Context, email: &str, minute: u64) -> String {
-    let hash = cx.keyed_hash("sign-in code", &[&minute.to_be_bytes(), email.as_bytes()]);
+/// Returns the ID that an email's link and code share.
+fn email_id(cx: &Context, email: &str, minute: u64, serial: u8) -> api::BuyerToken {
+    let hash = cx.keyed_hash("sign-in email", &[&minute.to_be_bytes(), email.as_bytes(), &[serial]]);
+    api::BuyerToken { issued_at_ms: minute * MINUTE_MS, nonce: revocations::nonce(&hash) }
+}
+
+fn code(cx: &Context, email: &str, minute: u64, serial: u8) -> String {
+    let parts: [&[u8]; 3] = [&minute.to_be_bytes(), email.as_bytes(), &[serial]];
+    // The first code of a minute is the one that release 0.4 sends.
+    let hash = cx.keyed_hash("sign-in code", if serial == 0 { &parts[..2] } else { &parts[..] });
     hash[..CODE_LENGTH].iter().map(|byte| char::from(ALPHABET[usize::from(byte % 32)])).collect()
 }
 
@@ -149,23 +173,30 @@ fn valid_minutes(now_ms: u64) -> std::ops::RangeInclusive<u64> {
     (now_ms / MINUTE_MS).saturating_sub(VALID_MINUTES)..=now_ms / MINUTE_MS + 1
 }
 
-fn check_code(cx: &Context, email: &str) -> Result<(), Error> {
+async fn sign_in_by_code(cx: &Context, attempt: &Attempt) -> Reply {
+    let email = &attempt.email;
     let guesser = [&cx.client_key()[..], email.as_bytes()].concat();
     cx.check_rate_limit(&GUESSES, &guesser, 1)?;
     // Comparing keyed hashes leaks nothing through timing.
     let blind = |code: String| cx.keyed_hash("sign-in guess", &[code.as_bytes()]);
     let typed = blind(read_code(cx.value("code")));
-    let is_right = valid_minutes(now_ms()).any(|minute| blind(code(cx, email, minute)) == typed);
-    is_right.then_some(()).ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))
+    let found = valid_minutes(now_ms())
+        .flat_map(|minute| (0..SERIALS).map(move |serial| (minute, serial)))
+        .find(|(minute, serial)| blind(code(cx, email, *minute, *serial)) == typed);
+    let (minute, serial) = found.ok_or_else(|| Error::Invalid(cx.t("sign_in.bad_code").into()))?;
+    let signed_in = attempt.finish(cx, email_id(cx, email, minute, serial)).await?;
+    signed_in.ok_or_else(|| Error::Invalid(cx.t("sign_in.used").into()))
 }
 
 pub(crate) async fn code_page(cx: Context) -> Reply {
     let attempt: Attempt = cx.unseal("sign-in code", cx.param("token"))?;
-    let error = match cx.is_post().then(|| check_code(&cx, &attempt.email)) {
-        None => None,
-        Some(Ok(())) => return attempt.finish(&cx),
-        Some(Err(error)) => Some(cx.form_error_message(error)?),
-    };
+    let mut error = None;
+    if cx.is_post() {
+        match sign_in_by_code(&cx, &attempt).await {
+            Ok(response) => return Ok(response),
+            Err(refused) => error = Some(cx.form_error_message(refused)?),
+        }
+    }
     let form = cx.form(cx.path(), html! {
         (Field::new(&cx, "code", cx.t("sign_in.code")).autocomplete("one-time-code").required().max(40).error(error.as_deref()))
         (ui::checkbox(&cx, "remember", cx.t("sign_in.remember")))
@@ -185,15 +216,36 @@ pub(crate) async fn code_page(cx: Context) -> Reply {
     show(&cx, attempt.event_id, title, error.is_some(), body).await
 }
 
+fn read_link(cx: &Context) -> Result<(Attempt, api::BuyerToken), Error> {
+    if let Ok((attempt, serial)) = cx.unseal::<(Attempt, u8)>("sign-in link", cx.param("token")) {
+        let id = email_id(cx, &attempt.email, attempt.minute, serial);
+        return Ok((attempt, id));
+    }
+    // A link of release 0.4 has no serial number. It works once, apart from its code.
+    let attempt: Attempt = cx.unseal("sign-in link", cx.param("token"))?;
+    let nonce = revocations::nonce(&cx.keyed_hash("sign-in link", &[cx.param("token").as_bytes()]));
+    let id = api::BuyerToken { issued_at_ms: attempt.minute * MINUTE_MS, nonce };
+    Ok((attempt, id))
+}
+
 /// Opening the link changes nothing, because email scanners open links too.
 pub(crate) async fn link_page(cx: Context) -> Reply {
-    let attempt: Attempt = cx.unseal("sign-in link", cx.param("token"))?;
-    let is_valid = valid_minutes(now_ms()).contains(&attempt.minute);
-    if is_valid && cx.is_post() {
-        return attempt.finish(&cx);
-    }
+    let (attempt, id) = read_link(&cx)?;
+    let refusal = if !valid_minutes(now_ms()).contains(&attempt.minute) {
+        Some(cx.t("sign_in.expired"))
+    } else if cx.is_post() {
+        match attempt.finish(&cx, id).await? {
+            Some(response) => return Ok(response),
+            None => Some(cx.t("sign_in.used")),
+        }
+    } else {
+        revocations::used_sign_ins(&cx, vec![id]).await?.contains(&id).then(|| cx.t("sign_in.used"))
+    };
     let body = html! {
-        @if is_valid {
+        @if let Some(refusal) = refusal {
+            (ui::notice(Tone::Warning, refusal))
+            (attempt.resend_form(&cx))
+        } @else {
             p.lead { (cx.tf("sign_in.confirm", &[("email", &attempt.email)])) }
             div.card {
                 (cx.form(cx.path(), html! {
@@ -201,19 +253,16 @@ pub(crate) async fn link_page(cx: Context) -> Reply {
                     button.button.primary.wide { (cx.t("sign_in.title")) }
                 }))
             }
-        } @else {
-            (ui::notice(Tone::Warning, cx.t("sign_in.expired")))
-            (attempt.resend_form(&cx))
         }
     };
     let title = cx.t("sign_in.title");
-    show(&cx, attempt.event_id, title, !is_valid, body).await
+    show(&cx, attempt.event_id, title, refusal.is_some(), body).await
 }
 
 pub(crate) async fn sign_out(cx: Context) -> Reply {
-    sign_in::end_session(&cx);
     recent::clear(&cx);
     cx.set_cookie(crate::page::BASKET_COOKIE, "", Some(Duration::ZERO));
+    sign_in::end_session(&cx).await?;
     cx.redirect("/orders?done=signed_out")
 }
 

@@ -18,6 +18,7 @@ shop-sign_in-other_address = Andere Adresse verwenden
 shop-sign_in-resend = Neue E-Mail senden
 shop-sign_in-confirm = Als { $email } fortfahren?
 shop-sign_in-expired = Dieser Link ist abgelaufen. Fordern Sie unten einen neuen an.
+shop-sign_in-used = Mit dieser E-Mail hat sich bereits jemand angemeldet. Fordern Sie unten eine neue an.
 shop-sign_in-current = Angemeldet als { $email }
 shop-sign_in-sign_out = Abmelden
 shop-sign_in-at_limit = Um fortzufahren, melden Sie sich mit der E-Mail-Adresse an, die Sie für diese Tickets verwenden. Ihr Warenkorb bleibt erhalten.

@@ -16,6 +16,7 @@ shop-sign_in-other_address = Use another address
 shop-sign_in-resend = Send a new email
 shop-sign_in-confirm = Continue as { $email }?
 shop-sign_in-expired = This link has expired. Ask for a new one below.
+shop-sign_in-used = This email has already been used to sign in. Ask for a new one below.
 shop-sign_in-current = Signed in as { $email }
 shop-sign_in-sign_out = Sign out
 shop-sign_in-at_limit = To continue, sign in with the email address that you are using for these tickets. Your basket is kept.

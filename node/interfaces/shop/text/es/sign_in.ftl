@@ -18,6 +18,7 @@ shop-sign_in-other_address = Usar otra dirección
 shop-sign_in-resend = Enviar otro correo
 shop-sign_in-confirm = ¿Continuar como { $email }?
 shop-sign_in-expired = Este enlace ha caducado. Pida otro abajo.
+shop-sign_in-used = Este correo ya se ha usado para iniciar sesión. Pida otro abajo.
 shop-sign_in-current = Sesión iniciada como { $email }
 shop-sign_in-sign_out = Cerrar sesión
 shop-sign_in-at_limit = Para continuar, inicie sesión con la dirección de correo que usa para estas entradas. Su cesta se conserva.

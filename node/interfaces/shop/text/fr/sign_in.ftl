@@ -18,6 +18,7 @@ shop-sign_in-other_address = Utiliser une autre adresse
 shop-sign_in-resend = Renvoyer un e-mail
 shop-sign_in-confirm = Continuer avec { $email } ?
 shop-sign_in-expired = Ce lien a expiré. Demandez-en un nouveau ci-dessous.
+shop-sign_in-used = Cet e-mail a déjà servi à se connecter. Demandez-en un nouveau ci-dessous.
 shop-sign_in-current = Session ouverte avec { $email }
 shop-sign_in-sign_out = Se déconnecter
 shop-sign_in-at_limit = Pour continuer, connectez-vous avec l’adresse e-mail utilisée pour ces billets. Votre panier est conservé.

@@ -18,6 +18,7 @@ shop-sign_in-other_address = 別のアドレスを使う
 shop-sign_in-resend = メールを再送する
 shop-sign_in-confirm = { $email }で続けますか？
 shop-sign_in-expired = このリンクは有効期限が切れています。下記から新しいリンクをお申し込みください。
+shop-sign_in-used = このメールはすでにログインに使用されています。下記から新しいメールをお申し込みください。
 shop-sign_in-current = { $email }でログイン中
 shop-sign_in-sign_out = ログアウト
 shop-sign_in-at_limit = 続けるには、このチケットに使うメールアドレスでログインしてください。カートの内容は保持されます。

@@ -16,6 +16,7 @@ shop-sign_in-other_address = 更换邮箱
 shop-sign_in-resend = 重新发送邮件
 shop-sign_in-confirm = 以 { $email } 的身份继续？
 shop-sign_in-expired = 该链接已过期，请在下方重新获取。
+shop-sign_in-used = 该邮件已用于登录，请在下方重新获取。
 shop-sign_in-current = 当前登录：{ $email }
 shop-sign_in-sign_out = 退出登录
 shop-sign_in-at_limit = 请使用本次购票的邮箱登录后继续。购物车会为您保留。
