@@ -66,7 +66,7 @@ fn open_event(node: &TestNode, organiser: &str) -> u64 {
 }
 
 fn staff<'a>(node: &'a TestNode, role: &str) -> Staff<'a> {
-    let request = json!({ "role": role, "organiser": OPERA, "partner_id": (role == "box-office").then_some(1) });
+    let request = json!({ "role": role, "organiser": OPERA, "partner_id": (role == "box-office").then_some(1), "all_orders": (role == "box-office").then_some(true) });
     let created = node.post("/v1/keys", &request.to_string());
     let key = created["key"].as_str().unwrap().into();
     Staff { node, key }

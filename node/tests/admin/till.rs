@@ -20,7 +20,7 @@ pub fn open_request() -> Value {
 
 /// Opens a till of partner 1's counter, and returns its ID.
 pub fn open(node: &TestNode) -> String {
-    let clerk = Staff::new(node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }));
+    let clerk = Staff::new(node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }));
     text(&clerk.post("/v1/tills", open_request())["till_id"])
 }
 
@@ -153,7 +153,7 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     let close = format!("{till}/close");
     for access in [
         json!({ "role": "organiser", "organiser": CIRCUS }),
-        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1 }),
+        json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }),
     ] {
         let outsider = Staff::new(&node, access);
         assert_eq!(outsider.get("/v1/tills")["open"], json!([]));

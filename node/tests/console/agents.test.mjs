@@ -100,6 +100,7 @@ test("a copy that is made in the console admits only invited partners, and wide 
     sellers.map(({ name, may_sell }) => [name, may_sell]),
     [["Kiosk", false]],
   );
+  await node.call("POST", "/v1/keys", { role: "box-office", organiser: "Riverside", partner_id, all_orders: true });
   await go(page, "#/access");
   await page.getByText("Sees others' orders").waitFor();
   await inspect(page, "agents-keys");

@@ -17,6 +17,7 @@ async function clerk(t, options) {
     role: "box-office",
     organiser: "Opera",
     partner_id: counter.partner_id,
+    all_orders: true,
   });
   return tab(t, { key, ...options });
 }

@@ -107,7 +107,12 @@ test("a clerk sells house seats, and those that leave the cart stay blocked", as
   const [id] = await run("Hamlet");
   await rig.node.call("POST", `/v1/events/${id}/block`, { names: ["Stalls/A/1-4"], purpose: "Access line" });
   const { partner_id } = await rig.node.call("POST", "/v1/partners", { name: "Box office" });
-  const { key } = await rig.node.call("POST", "/v1/keys", { role: "box-office", organiser: "Opera", partner_id });
+  const { key } = await rig.node.call("POST", "/v1/keys", {
+    role: "box-office",
+    organiser: "Opera",
+    partner_id,
+    all_orders: true,
+  });
   const [page, before] = [await tab(t, { key }), await counts(id)];
   await go(page, `#/events/${id}/sell`);
   await page.getByText("Premium · €45.00").waitFor();

@@ -25,6 +25,7 @@ async function openOrder(t, id, { order_id }, options) {
     role: "box-office",
     organiser: "Opera",
     partner_id,
+    all_orders: true,
     holder: "Cleo",
   });
   const page = await tab(t, { key, ...options });

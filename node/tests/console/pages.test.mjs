@@ -155,7 +155,7 @@ for (const role of ["organiser", "box-office", "scanner", "sre", "auditor", "ope
     const { key, key_id } = await rig.node.call("POST", "/v1/keys", {
       role,
       organiser,
-      partner_id: role === "box-office" ? 1 : undefined,
+      ...(role === "box-office" && { partner_id: 1, all_orders: true }),
     });
     const page = await tab(t, { key });
     /** The bodies are invalid, so a caller with the right gets a validation error and nothing changes. */

@@ -20,7 +20,12 @@ async function show(name, days, policy = `${HALF}exchange = { before = "1 h", fe
 
 async function clerk(t, options) {
   const { partner_id } = await rig.node.call("POST", "/v1/partners", { name: `Counter ${Date.now()}` });
-  const { key } = await rig.node.call("POST", "/v1/keys", { role: "box-office", organiser: "Opera", partner_id });
+  const { key } = await rig.node.call("POST", "/v1/keys", {
+    role: "box-office",
+    organiser: "Opera",
+    partner_id,
+    all_orders: true,
+  });
   return tab(t, { key, ...options });
 }
 

@@ -60,7 +60,7 @@ pub enum Keys {
         /// For a venue's own box office: handle the orders of all partners.
         #[arg(long)]
         all_orders: bool,
-        /// For an outside point of sale: handle only the orders of its partner.
+        /// For an outside point of sale: handle only the orders of its partner. This is the default.
         #[arg(long, conflicts_with = "all_orders")]
         own_orders: bool,
     },

@@ -40,3 +40,7 @@ pub fn draft_access(listing: &Listing, current: Option<DraftAccess>) -> Option<D
 pub fn is_invited_only(organiser: &str) -> bool {
     !organiser.is_empty()
 }
+pub const WAITING_LIST_RESERVES_FOR: &str = "12 hours";
+
+/// Whether a box-office key handles other partners' orders, with their barcodes and buyers.
+pub const BOX_OFFICE_KEY_HANDLES_ALL_ORDERS: bool = false;

@@ -99,7 +99,9 @@ impl TestNode {
             ("another's operator", "operator", Some(CIRCUS)),
         ] {
             let partner_id = (role == "box-office").then_some(&partner);
-            let (_, key) = self.add_key(json!({ "role": role, "organiser": organiser, "partner_id": partner_id }));
+            let all_orders = partner_id.map(|_| true);
+            let spec = json!({ "role": role, "organiser": organiser, "partner_id": partner_id, "all_orders": all_orders });
+            let (_, key) = self.add_key(spec);
             all.push(credential(name, bearer(&key), Some(role), organiser));
         }
         let (_, key) = self.add_key(json!({ "partner_id": partner }));

@@ -137,6 +137,9 @@ impl Admin {
             let reason = "organiser: this partner is an organiser's agent. Bind its key to that organiser";
             return Err(Problem::bad_request(reason).into());
         }
+        // The venue's built-in box office is no outside point of sale.
+        let is_outside = role == Role::BoxOffice && partner_id != Some(house_box_office::partner().id);
+        let all_orders = all_orders.or(is_outside.then_some(onsale_api::defaults::BOX_OFFICE_KEY_HANDLES_ALL_ORDERS));
         self.must_not_outlive(caller, until_ms)?;
         self.require_confirmation()?;
         let source = self.key_source(caller)?;

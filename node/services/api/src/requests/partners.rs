@@ -55,7 +55,7 @@ pub struct AddKey {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub password: Option<String>,
     /// For a box office: true if it is the venue's own and handles all partners' orders, false if it handles only its
-    /// partner's. By default, it is limited in events whose policy lists the partner as a point of sale or reseller.
+    /// partner's. Defaults to false.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub all_orders: Option<bool>,
 }
