@@ -36,6 +36,8 @@ pub const SAFE_DEFAULTS: Level = 5;
 pub const SNAPSHOT_PARTS: Level = 4;
 /// The map records sign-outs and used sign-in emails.
 pub const REVOKED_TOKENS: Level = 5;
+/// An installation that is founded at this level keeps no unsafe default of earlier releases.
+pub const KEPT_DEFAULTS: Level = 5;
 
 /// Returns the first release that supports `level`, which must not exceed [`HIGHEST`].
 pub const fn first_release(level: Level) -> &'static str {

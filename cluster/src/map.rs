@@ -11,6 +11,7 @@ mod group;
 mod hall;
 mod identity_provider;
 mod invitation;
+mod kept_defaults;
 mod key;
 mod keyring;
 mod listing;
@@ -57,6 +58,7 @@ pub use feature_flag::{BUCKETS, FEATURE_FLAGS_MAX};
 pub use group::Placement;
 pub use hall::Halls;
 pub use invitation::Invitation;
+pub use kept_defaults::KeptDefault;
 pub use key::ApiKey;
 pub use listing::Listing;
 pub use node::{NodeEntry, NodeState};
@@ -142,6 +144,8 @@ pub struct Map {
     pub restore_id: u64,
     /// The number of accepted changes.
     pub version: u64,
+    /// See [`Map::keeps`].
+    kept_defaults: BTreeSet<KeptDefault>,
     /// The log level, or 0 if it was never raised.
     raised_to: Level,
 }
@@ -170,6 +174,7 @@ impl Map {
             Change::RequireSecondFactor(put) => self.require_second_factor(put),
             Change::ChangeSellers(change) => self.change_sellers(change),
             Change::RevokeKey(revoke) => self.revoke_key(revoke),
+            Change::DropKeptDefault(default) => self.drop_kept_default(*default),
             Change::RevokeTokens(revoke) => self.revoked_tokens.revoke(revoke),
             Change::PutPassKey(put) => self.put_pass_key(put),
             Change::PutTrust(put) => self.put_trust(put),
@@ -239,6 +244,7 @@ impl Map {
         if self.log_level() < level::SCHEDULES && raised >= level::OPEN_ENDED_EVENTS {
             self.keep_sales_open_ended();
         }
+        self.keep_defaults_if_upgraded(raised);
         if raised > self.log_level() {
             self.raised_to = raised;
         }

@@ -192,6 +192,7 @@ fn changes() -> Vec<Change> {
         }),
         Change::SetReferenceSalt(vec![7; 16].into()),
         Change::RequireSecondFactor(log::RequireSecondFactor { organiser: "us".to_owned(), is_required: true }),
+        Change::DropKeptDefault(log::KeptDefault::OpenMetrics.into()),
         Change::RevokeTokens(log::RevokeTokens {
             now_ms: 1,
             revocations: vec![log::TokenRevocation {

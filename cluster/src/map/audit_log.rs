@@ -144,6 +144,9 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
             let rule = if put.is_required { "required" } else { "optional" };
             (format!("second factor {rule} for {:?}", put.organiser), 0)
         }
+        Change::DropKeptDefault(default) => {
+            (super::KeptDefault::try_from(*default).unwrap_or_default().as_str_name().to_lowercase(), 0)
+        }
         Change::RevokeKey(revoke) => (format!("key {}", revoke.key_id), 0),
         Change::PutPassKey(put) => (format!("pass key {}", put.key_id), 0),
         Change::PutTrust(put) => (format!("partner {}", put.partner_id), put.sale_id),

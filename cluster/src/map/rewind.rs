@@ -87,6 +87,7 @@ impl Map {
             webhooks,
             second_factor_teams,
             revoked_tokens,
+            kept_defaults,
             reference_salt,
             mail_servers,
             identity_providers,
@@ -121,6 +122,7 @@ impl Map {
         );
         second_factor_teams.clone_from(&later.second_factor_teams);
         revoked_tokens.clone_from(&later.revoked_tokens);
+        kept_defaults.clone_from(&later.kept_defaults);
         // Orders that are reinstated later were derived with it.
         reference_salt.clone_from(&later.reference_salt);
         let mut kept = super::Sellers::clone(&later.sellers);
