@@ -22,6 +22,9 @@ scrape_configs:
     scheme: https
     tls_config:
       ca_file: ../certs/nodes.pem
+    # Nodes that are not on loopback need a key. Put their http.metrics_key into this file.
+    # authorization:
+    #   credentials_file: metrics.key
     static_configs:
       - targets:
           - 127.0.0.1:7201

@@ -3,7 +3,7 @@
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use onsale_tools::local::{api, metrics};
+use onsale_tools::local::metrics;
 
 use super::cluster::Plan;
 use super::facility::Facilities;
@@ -59,7 +59,7 @@ fn round(harness: &mut Harness, kind: Kind, time: Duration) -> Result<(), BoxErr
 fn pre_votes(harness: &Harness) -> Result<f64, BoxError> {
     let mut sum = 0.0;
     for node in &harness.cluster.nodes {
-        sum += metrics::sum(&api::metrics(&node.http_address)?, "onsale_raft_pre_votes_total");
+        sum += metrics::sum(&harness.cluster.api().metrics_of(&node.http_address)?, "onsale_raft_pre_votes_total");
     }
     Ok(sum)
 }

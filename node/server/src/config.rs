@@ -233,7 +233,9 @@ impl Default for SaleConfig {
 pub struct HttpConfig {
     /// The first operator's key, or empty for none. Further keys are created through the API.
     pub operator_key: String,
-    /// Whether `/metrics` requires a key with `nodes:read`.
+    /// A key that can only read `/metrics`, or empty for none.
+    pub metrics_key: String,
+    /// Whether `/metrics` requires a key on loopback too, and in an installation that has kept it open.
     pub metrics_need_key: bool,
     /// The URL at which staff open the console.
     pub public_url: String,
@@ -246,6 +248,7 @@ impl Default for HttpConfig {
     fn default() -> Self {
         HttpConfig {
             operator_key: String::new(),
+            metrics_key: String::new(),
             metrics_need_key: false,
             public_url: String::new(),
             body_mib: 64,

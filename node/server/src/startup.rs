@@ -308,7 +308,7 @@ fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
     let rehearsed = serde_json::to_string(&(
         (&shop.public_url, &shop.trusted_proxies, &shop.secrets),
         (&config.payment, &config.notifications, &config.backup),
-        admin.metrics_need_key(),
+        config.http.metrics_need_key,
     ))?;
     let language = std::env::var("ONSALE_PROBLEM_LANGUAGE").unwrap_or_default();
     admin.watch_on_sales(rehearsed, !shop.public_url.is_empty(), language);

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use onsale_tools::local::{api, metrics};
+use onsale_tools::local::metrics;
 
 use super::{ActiveFault, FAULT_MAX, Harness};
 use crate::procs::cluster::READY_TIMEOUT;
@@ -55,7 +55,7 @@ impl Harness {
     }
 
     fn is_full(&self, index: usize) -> bool {
-        let text = api::metrics(&self.cluster.nodes[index].http_address).unwrap_or_default();
+        let text = self.cluster.api().metrics_of(&self.cluster.nodes[index].http_address).unwrap_or_default();
         metrics::sum(&text, "onsale_log_disk_full") > 0.0
     }
 

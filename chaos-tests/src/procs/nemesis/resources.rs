@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-use onsale_tools::local::api;
 
 use super::{ActiveFault, Harness};
 use crate::procs::cluster::READY_TIMEOUT;
@@ -43,7 +42,7 @@ impl Harness {
             let _ = limits.set(Controller::Memory, LIMIT, &squeezed.to_string());
             let _ = limits.set(Controller::Memory, LIMIT, &usage.to_string());
             // Make the node allocate. It may be killed before it responds.
-            let _ = api::metrics(&self.cluster.nodes[index].http_address);
+            let _ = self.cluster.api().metrics_of(&self.cluster.nodes[index].http_address);
             std::thread::sleep(Duration::from_millis(20));
         }
     }

@@ -1,4 +1,4 @@
-//! Probes: liveness, readiness and metrics. By default, they need no key.
+//! Probes: liveness and readiness, which need no key, and the metrics.
 
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
@@ -9,7 +9,7 @@ use onsale_auth::role::Right;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
 
-use crate::call::{Call, Response};
+use crate::call::{Call, Response, credential};
 use crate::policy::needs;
 use crate::state::AppState;
 
@@ -54,7 +54,8 @@ fn readiness(health: Health) -> Result<Value, Problem> {
 }
 
 pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Response {
-    if app.admin.metrics_need_key() {
+    let has_metrics_key = credential(&request, &app.admin).is_ok_and(|key| app.admin.is_metrics_key(key.trim()));
+    if app.admin.metrics_need_key(crate::proxy::is_local(&request)) && !has_metrics_key {
         Call::require(&request, needs(Right::ReadNodes))?;
     }
     let mut text = Vec::new();

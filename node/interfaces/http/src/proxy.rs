@@ -17,6 +17,14 @@ pub(crate) fn is_https(request: &HttpRequest, admin: &Admin) -> bool {
     admin.speaks_tls() || indicates_https(request.headers())
 }
 
+/// Returns whether a request names a loopback host, and shows no sign of a proxy.
+pub(crate) fn is_local(request: &HttpRequest) -> bool {
+    let headers = request.headers();
+    let host = headers.get("host").and_then(|host| host.to_str().ok()).or(request.uri().host()).unwrap_or_default();
+    let is_proxied = ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name));
+    !is_proxied && !onsale_engine::shops::is_public(&format!("http://{host}"))
+}
+
 fn indicates_https(headers: &HeaderMap) -> bool {
     // The first entry of a list is from the proxy that is nearest to the browser.
     let first = |name: &str| {

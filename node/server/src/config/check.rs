@@ -307,6 +307,11 @@ impl Config {
         self.has_loopback_peers() && is_loopback(&node.partner_address) && is_loopback(&node.http_address)
     }
 
+    /// Returns whether the console is meant only for this machine, as when somebody tries Onsale.
+    pub(crate) fn has_local_console(&self) -> bool {
+        is_loopback(&self.node.http_address) && !onsale_engine::shops::is_public(&self.http.public_url)
+    }
+
     fn check_raft(&self) -> Result<(), SettingError> {
         let (raft, log) = (&self.raft, &self.log);
         range!(raft.heartbeat_ms, 10..=10_000)?;
@@ -363,10 +368,11 @@ impl Config {
         range!(partner.timeout_ms, 10..=600_000)?;
         range!(partner.slow_call_ms, 0..=600_000)?;
         range!(partner.holds_abandoned_per_100, 0..=100)?;
-        let key = &self.http.operator_key;
-        if !key.is_empty() && (key.len() < 8 || !key.bytes().all(|byte| byte.is_ascii_graphic())) {
-            let reason = "must be 8 or more printable ASCII characters without spaces, or empty";
-            return Err(invalid_setting("http.operator_key", reason));
+        for (name, key) in [("http.operator_key", &self.http.operator_key), ("http.metrics_key", &self.http.metrics_key)] {
+            if !key.is_empty() && (key.len() < 8 || !key.bytes().all(|byte| byte.is_ascii_graphic())) {
+                let reason = "must be 8 or more printable ASCII characters without spaces, or empty";
+                return Err(invalid_setting(name, reason));
+            }
         }
         range!(http.body_mib, 1..=1024)?;
         range!(http.workers, 1..=64)?;

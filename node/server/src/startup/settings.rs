@@ -23,6 +23,8 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
     onsale_admin::Settings {
         operator_key: config.http.operator_key.clone(),
         metrics_need_key: config.http.metrics_need_key,
+        metrics_key: config.http.metrics_key.clone(),
+        has_local_console: config.has_local_console(),
         console_url: console_url.unwrap_or_default().into(),
         allow_private: config.notifications.allow_private.clone(),
         cluster_secret: config.cluster.secret.clone(),

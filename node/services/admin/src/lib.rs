@@ -47,6 +47,7 @@ use onsale_auth::shares::TenantSemaphore;
 use onsale_auth::{Authenticator, Identity, RateLimit, Refused};
 use onsale_cluster::Cluster;
 use onsale_cluster::components::Components;
+use onsale_cluster::map::KeptDefault;
 use onsale_engine::forecast::ForecastStore;
 use onsale_engine::forecast::price::Proposals;
 use onsale_engine::forward::HttpForwarder;
@@ -84,6 +85,10 @@ pub struct Settings {
     /// `http.operator_key`; empty if there is none.
     pub operator_key: String,
     pub metrics_need_key: bool,
+    /// `http.metrics_key`; empty if there is none.
+    pub metrics_key: String,
+    /// Whether the console listens on loopback, and has no public URL.
+    pub has_local_console: bool,
     /// `http.public_url`, without a final slash.
     pub console_url: String,
     /// `notifications.allow_private`.
@@ -309,8 +314,17 @@ impl Admin {
         self.dispatcher().resources().languages.translations()
     }
 
-    pub fn metrics_need_key(&self) -> bool {
-        self.parts.settings.metrics_need_key
+    /// Returns whether a caller needs a key for the metrics, which include every organiser's sales. `is_local` says that
+    /// the request comes from this machine, without a proxy.
+    pub fn metrics_need_key(&self, is_local: bool) -> bool {
+        let settings = &self.parts.settings;
+        let is_open = (is_local && settings.has_local_console) || self.map().keeps(KeptDefault::OpenMetrics);
+        settings.metrics_need_key || !is_open
+    }
+
+    pub fn is_metrics_key(&self, token: &str) -> bool {
+        let key = self.parts.settings.metrics_key.as_bytes();
+        !key.is_empty() && bool::from(key.ct_eq(token.as_bytes()))
     }
 
     /// Returns whether a node belongs to the cluster. A removed one still has its certificate.

@@ -54,7 +54,7 @@ impl Shops {
 }
 
 /// Returns whether a URL is meant for other machines. An empty one is not.
-pub(crate) fn is_public(url: &str) -> bool {
+pub fn is_public(url: &str) -> bool {
     let url: ureq::http::Uri = url.trim().parse().unwrap_or_default();
     url.host().is_some_and(|host| {
         let address = host.trim_matches(['[', ']']).parse::<std::net::IpAddr>();

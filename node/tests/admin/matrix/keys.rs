@@ -103,3 +103,27 @@ fn metrics_can_require_a_key() {
     assert_eq!(status(ApiCall::anonymous("GET", "/metrics")), 401);
     assert_eq!(status(ApiCall::new(&local, "GET", "/metrics")), 200);
 }
+
+#[test]
+fn metrics_of_a_public_console_need_a_key() {
+    let mut config = Config::default();
+    config.http.public_url = "https://office.example".into();
+    config.http.metrics_key = "only-for-metrics".into();
+    let local = start(1, config);
+    let status = |path: &str, key: &str| {
+        let request = ApiCall::anonymous("GET", path).header("authorization", &format!("Bearer {key}"));
+        request.send_to(&local.nodes()[0].http_address).status
+    };
+    assert_eq!(ApiCall::anonymous("GET", "/metrics").send_to(&local.nodes()[0].http_address).status, 401);
+    assert_eq!(status("/metrics", "another-key"), 401);
+    assert_eq!(status("/metrics", local.operator_key()), 200);
+    assert_eq!(status("/metrics", "only-for-metrics"), 200);
+    assert_eq!(status("/v1/nodes", "only-for-metrics"), 401);
+}
+
+#[test]
+fn metrics_on_loopback_need_a_key_only_through_a_proxy() {
+    let request = || ApiCall::anonymous("GET", "/metrics");
+    assert_eq!(request().send(0).status, 200);
+    assert_eq!(request().header("x-forwarded-for", "192.0.2.1").send(0).status, 401);
+}

@@ -161,6 +161,16 @@ impl Api {
         Api { agent: agent(CALL_MAX), addresses, authorization: format!("Bearer {operator_key}") }
     }
 
+    /// Returns the metrics of a node that asks for a key.
+    pub fn metrics_of(&self, address: &str) -> anyhow::Result<String> {
+        let request = agent(Duration::from_secs(2)).get(format!("http://{address}/metrics"));
+        let mut response = request.header("authorization", &self.authorization).call()?;
+        if !response.status().is_success() {
+            bail!("{address}/metrics returned status {}", response.status());
+        }
+        Ok(response.body_mut().with_config().limit(BODY_BYTES_MAX).read_to_string()?)
+    }
+
     /// Creates an event and opens its sale.
     pub fn open_event(&self, event: &NewEvent<'_>) -> anyhow::Result<Event> {
         let created = self.create_event(event)?;
