@@ -63,6 +63,8 @@ pub enum Command {
     /// Set up this server under a domain, with HTTPS. Needs root and the Debian package.
     #[command(display_order = 0)]
     Setup(onsale_server::commands::setup::Args),
+    /// Print the first operator key of a cluster that did not start in a terminal.
+    FirstKey(onsale_server::commands::first_key::Args),
     /// Print a link for choosing a new password, and remove the account's second factor. Run it on the server.
     ResetSignIn(onsale_server::commands::setup::ResetArgs),
     /// Print a template for a language file, or check language files.
@@ -152,6 +154,7 @@ impl Command {
         match self {
             Command::Serve(args) => onsale_server::commands::serve::run(args),
             Command::Setup(args) => onsale_server::commands::setup::run(args),
+            Command::FirstKey(args) => onsale_server::commands::first_key::run(args),
             Command::ResetSignIn(args) => onsale_server::commands::setup::reset_sign_in(args),
             Command::Languages(args) => onsale_server::commands::languages::run(args),
             Command::Shop(args) => onsale_server::commands::shop::run(args),

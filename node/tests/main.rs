@@ -6,6 +6,7 @@ mod admin;
 mod bookers;
 mod dashboards;
 mod edge;
+mod first_start;
 mod manual;
 mod membership;
 mod money_walk;

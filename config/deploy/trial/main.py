@@ -6,7 +6,6 @@ Needs root, and `onsale` on the PATH. Everything happens in new namespaces and e
 import http.client
 import json
 import os
-import re
 import signal
 import ssl
 import subprocess
@@ -131,8 +130,9 @@ class Trial:
         for node in others:
             self.start(node)
         self.await_ready()
-        wait_for("node 1 prints a key", lambda: "operator key (shown once)" in first.log.read_text())
-        self.key = re.findall(r"operator key \(shown once\): (\S+)", first.log.read_text())[0]
+        wait_for("node 1 makes a key", lambda: "onsale first-key" in first.log.read_text())
+        self.key = first.execute("onsale", "first-key", "/var/lib/onsale").strip()
+        expect(self.key not in first.log.read_text(), "the key is not in the log")
         print("node 1 is alive and unready until the others' names resolve; then all are ready")
 
     def open_sale(self) -> None:

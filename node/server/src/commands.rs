@@ -3,6 +3,7 @@
 pub mod backup_drill;
 pub(crate) mod backup_source;
 pub mod certs;
+pub mod first_key;
 pub mod key_test;
 pub mod languages;
 mod recovery;

@@ -1,8 +1,12 @@
 //! Bootstraps a node: joins an existing cluster, or creates the first operator key of a new one.
 
+use std::fs;
+use std::io::{IsTerminal as _, Write as _};
+use std::os::unix::fs::OpenOptionsExt as _;
+use std::path::Path;
 use std::time::Duration;
 
-use anyhow::bail;
+use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use onsale_admin::Admin;
 use onsale_api::problem::Problem;
@@ -17,6 +21,8 @@ use tokio::time::sleep;
 
 use crate::config::Config;
 
+/// The file in the data directory that has the first operator key.
+pub(crate) const FIRST_KEY_FILE: &str = "first-key";
 const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Sends join requests to `address` until the cluster accepts this node, or rejects it permanently. A node that has
@@ -79,9 +85,11 @@ pub(crate) async fn found_or_join(config: &Config, forward: &HttpForwarder, clus
     Ok(())
 }
 
-/// Creates a new cluster's first operator key, and prints it once, with a sign-in link for the console. Only the
-/// founding node calls this.
-pub(crate) async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str) {
+/// Creates a new cluster's first operator key, with a sign-in link for the console. Only the founding node calls this.
+///
+/// Output that is not a terminal ends up in a log, so the key then goes to a private file.
+pub(crate) async fn create_first_key(config: &Config, cluster: &Cluster, admin: &Admin, url: &str) {
+    let (is_terminal, data_dir) = (std::io::stdout().is_terminal(), &config.node.data_dir);
     let new_key = match random() {
         Ok(random) => key::make(random),
         Err(error) => {
@@ -104,19 +112,40 @@ pub(crate) async fn create_first_key(cluster: &Cluster, admin: &Admin, url: &str
         })
     };
     let store = || async {
+        if !is_terminal {
+            write_first_key(data_dir, &new_key.text)?;
+        }
         cluster.change_map(Change::PutKey(put.clone())).await?;
         Ok(())
     };
     if store_if_first(&new_key.key_id, operators, store).await {
-        let link = admin.offer_link(new_key.key_id);
-        println!("onsale: operator key (shown once): {}", new_key.text);
+        // A reader of the log could use the link before the operator does, unless only this machine can open it.
+        let link = (is_terminal || config.has_local_console()).then(|| admin.offer_link(new_key.key_id));
+        if is_terminal {
+            println!("onsale: operator key (shown once): {}", new_key.text);
+        } else {
+            println!("onsale: to see the operator key, run: onsale first-key {}", data_dir.display());
+        }
         match link {
-            Ok(secret) => println!("onsale: open {url}/#enter={secret}"),
-            Err(error) => {
+            None => {}
+            Some(Ok(secret)) => println!("onsale: open {url}/#enter={secret}"),
+            Some(Err(error)) => {
                 tracing::warn!(%error, "cannot create a sign-in link for the console")
             }
         }
     }
+}
+
+/// Stores the key where only the node's user can read it.
+fn write_first_key(data_dir: &Path, key: &str) -> anyhow::Result<()> {
+    let path = data_dir.join(FIRST_KEY_FILE);
+    let write = || {
+        let mut file = fs::OpenOptions::new().write(true).create(true).truncate(true).mode(0o600).open(&path)?;
+        writeln!(file, "{key}")?;
+        file.sync_all()?;
+        fs::File::open(data_dir)?.sync_all()
+    };
+    write().with_context(|| format!("cannot write {}", path.display()))
 }
 
 /// Stores a key unless an operator key already exists, and returns whether this key is stored. `operators` returns the

@@ -497,7 +497,7 @@ async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, adm
     let founders = founders(&config);
     let is_first = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
     if is_first && config.http.operator_key.is_empty() {
-        joining::create_first_key(&cluster, &admin, &http_origin(&config)).await;
+        joining::create_first_key(&config, &cluster, &admin, &http_origin(&config)).await;
     }
     Ok(())
 }

@@ -58,7 +58,8 @@ fn writes_with_a_cookie_need_the_console_header() {
 #[test]
 fn signing_out_ends_only_that_session_on_every_node() {
     let (ended, other) = (cookie(), cookie());
-    let status = |cookie: &str, node| ApiCall::anonymous("GET", "/v1/events").header("cookie", cookie).send(node).status;
+    let status =
+        |cookie: &str, node| ApiCall::anonymous("GET", "/v1/events").header("cookie", cookie).send(node).status;
     let sign_out = || ApiCall::anonymous("DELETE", "/v1/session").header("cookie", &ended).header(CSRF.0, CSRF.1);
     assert_eq!(sign_out().send(1).status, 204);
     for node in 0..3 {

@@ -23,7 +23,11 @@ fn request_email(buyer: &mut Buyer<'_>, server: &Smtp) -> Email {
     let text = until("the email arrives", || server.received().pop()).replace("=\r\n", "").replace("=\n", "");
     server.take();
     let word_after = |start: &str| text.split_once(start).unwrap().1.split_whitespace().next().unwrap().to_owned();
-    Email { code_page, code: word_after("this code:"), link: format!("/en/sign-in/link/{}", word_after("/sign-in/link/")) }
+    Email {
+        code_page,
+        code: word_after("this code:"),
+        link: format!("/en/sign-in/link/{}", word_after("/sign-in/link/")),
+    }
 }
 
 fn is_signed_in(buyer: &mut Buyer<'_>) -> bool {
@@ -40,7 +44,8 @@ fn email_works_once_and_signing_out_ends_the_session() {
     let browser = || Buyer { node: &node, shop: shop.clone(), cookies: BTreeMap::new() };
     let is_used = |path: &str, form: &str| {
         let request = ApiCall::anonymous(if form.is_empty() { "GET" } else { "POST" }, path).body(form);
-        let reply = request.header("content-type", "application/x-www-form-urlencoded").without_redirects().send_to(&shop);
+        let reply =
+            request.header("content-type", "application/x-www-form-urlencoded").without_redirects().send_to(&shop);
         reply.status == 422 && reply.text().contains("already been used")
     };
 

@@ -20,7 +20,8 @@ pub fn open_request() -> Value {
 
 /// Opens a till of partner 1's counter, and returns its ID.
 pub fn open(node: &TestNode) -> String {
-    let clerk = Staff::new(node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }));
+    let clerk =
+        Staff::new(node, json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }));
     text(&clerk.post("/v1/tills", open_request())["till_id"])
 }
 

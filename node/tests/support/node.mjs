@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { createServer } from "node:net";
 import { tmpdir } from "node:os";
-import { join } from "node:path";
+import { join, resolve } from "node:path";
 
 import { Program, responds } from "./program.mjs";
 
@@ -46,19 +46,22 @@ export class Node extends Program {
     return new Node(temporaryDirectory(), addresses, lines.join("\n")).start();
   }
 
-  /** `config` is the whole configuration. Without an operator's `key`, the one that the first start prints is used. */
+  /** `config` is the whole configuration. Without an operator's `key`, the one that the first start makes is used. */
   constructor(directory, { partner, http, shop }, config, { id = 1, key } = {}) {
     const file = `node-${id}.toml`;
     writeFileSync(join(directory, file), config, { mode: 0o600 });
     super(directory, ["serve", "--config", file], responds(`http://${http}/readyz`));
     Object.assign(this, { id, key, url: `http://${http}`, partners: partner, shop: `http://${shop}` });
+    this.hasLocalConsole = !/\[http\][^[]*public_url = "https:/.test(config);
   }
 
   async start() {
     await super.start();
     if (!this.key) {
-      this.key = await this.printed(/shown once\): (\S+)\nonsale: open /);
-      this.link = await this.printed(/onsale: open (\S+)\n/);
+      const dataDirectory = await this.printed(/onsale first-key (\S+)\n/);
+      this.key = readFileSync(resolve(this.directory, dataDirectory, "first-key"), "utf8").trim();
+      // A node with a public console prints no link.
+      if (this.hasLocalConsole) this.link = await this.printed(/onsale: open (\S+)\n/);
     }
     return this;
   }

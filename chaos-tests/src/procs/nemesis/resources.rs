@@ -2,7 +2,6 @@
 
 use std::time::{Duration, Instant};
 
-
 use super::{ActiveFault, Harness};
 use crate::procs::cluster::READY_TIMEOUT;
 use crate::procs::limits::Controller;

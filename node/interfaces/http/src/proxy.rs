@@ -21,7 +21,8 @@ pub(crate) fn is_https(request: &HttpRequest, admin: &Admin) -> bool {
 pub(crate) fn is_local(request: &HttpRequest) -> bool {
     let headers = request.headers();
     let host = headers.get("host").and_then(|host| host.to_str().ok()).or(request.uri().host()).unwrap_or_default();
-    let is_proxied = ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name));
+    let is_proxied =
+        ["forwarded", "x-forwarded-for", "x-real-ip", "via"].iter().any(|name| headers.contains_key(*name));
     !is_proxied && !onsale_engine::shops::is_public(&format!("http://{host}"))
 }
 

@@ -368,7 +368,9 @@ impl Config {
         range!(partner.timeout_ms, 10..=600_000)?;
         range!(partner.slow_call_ms, 0..=600_000)?;
         range!(partner.holds_abandoned_per_100, 0..=100)?;
-        for (name, key) in [("http.operator_key", &self.http.operator_key), ("http.metrics_key", &self.http.metrics_key)] {
+        for (name, key) in
+            [("http.operator_key", &self.http.operator_key), ("http.metrics_key", &self.http.metrics_key)]
+        {
             if !key.is_empty() && (key.len() < 8 || !key.bytes().all(|byte| byte.is_ascii_graphic())) {
                 let reason = "must be 8 or more printable ASCII characters without spaces, or empty";
                 return Err(invalid_setting(name, reason));

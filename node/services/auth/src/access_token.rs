@@ -214,7 +214,8 @@ mod tests {
     fn token_of_an_earlier_release_has_an_id() {
         let claims = |sub: &str| {
             let (iat, exp) = (NOW_MS / 1000, NOW_MS / 1000 + 600);
-            let body = serde_json::json!({ "iss": ISSUER, "aud": ISSUER, "sub": sub, "iat": iat, "exp": exp, "key": "" });
+            let body =
+                serde_json::json!({ "iss": ISSUER, "aud": ISSUER, "sub": sub, "iat": iat, "exp": exp, "key": "" });
             let token = encode(&keys(), &serde_json::from_value(body).unwrap()).unwrap();
             read(&keys(), &token, NOW_MS).unwrap()
         };

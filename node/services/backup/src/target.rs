@@ -52,7 +52,8 @@ pub const DATA_FILES: &[&str] = &[
     // They describe the old data. Restored data that needs a migration gets its own.
     MIGRATION_COPY,
     MIGRATION_RECORD,
-    // `https` is not listed, so it stays: certificates belong to the server, whatever data it has.
+    // `https` is not listed, so it stays: certificates belong to the server, whatever data it has. So does
+    // `first-key`, because a restore keeps that key.
 ];
 
 /// A directory that is being restored. Dropping it before anything is written leaves it as it was.

@@ -100,7 +100,8 @@ impl TestNode {
         ] {
             let partner_id = (role == "box-office").then_some(&partner);
             let all_orders = partner_id.map(|_| true);
-            let spec = json!({ "role": role, "organiser": organiser, "partner_id": partner_id, "all_orders": all_orders });
+            let spec =
+                json!({ "role": role, "organiser": organiser, "partner_id": partner_id, "all_orders": all_orders });
             let (_, key) = self.add_key(spec);
             all.push(credential(name, bearer(&key), Some(role), organiser));
         }

@@ -10,7 +10,8 @@ use crate::admin::client::until;
 fn lists_searches_and_recommendations_hide_other_organisers() {
     let mut node = TestNode::start();
     let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
-    let (_, clerk) = node.add_key(json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }));
+    let (_, clerk) =
+        node.add_key(json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true }));
     node.add_key(json!({ "role": "scanner", "organiser": CIRCUS }));
     let [own, foreign, unrelated] = [OPERA, CIRCUS, CIRCUS].map(|organiser| node.add_event(organiser));
     for event in [own, foreign, unrelated] {

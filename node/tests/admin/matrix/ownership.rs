@@ -76,9 +76,14 @@ fn box_office_handles_only_the_orders_in_its_scope() {
 
     // All orders belong to partner 1. Unless its key sets `all_orders`, a partner sees only its own orders, whether
     // the policy lists it as a seller (1 and 2) or not (3).
-    for (partner, all_orders, in_scope) in
-        [(1, None, true), (2, None, false), (2, Some(true), true), (3, None, false), (3, Some(true), true), (3, Some(false), false)]
-    {
+    for (partner, all_orders, in_scope) in [
+        (1, None, true),
+        (2, None, false),
+        (2, Some(true), true),
+        (3, None, false),
+        (3, Some(true), true),
+        (3, Some(false), false),
+    ] {
         let spec = json!({ "role": "box-office", "organiser": OPERA, "partner_id": partner, "all_orders": all_orders });
         let (_, key) = node.add_key(spec.clone());
         let order = id_text(&node.order(best_hold(id, 1)));

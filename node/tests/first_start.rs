@@ -1,0 +1,56 @@
+//! What a new installation does with nothing but its addresses configured.
+
+use std::fs;
+use std::os::unix::fs::PermissionsExt as _;
+use std::process::{Child, Command};
+
+use crate::admin::client::{ApiCall, until};
+use crate::support::program::{ONSALE, stdout_of};
+
+/// A node whose output goes to a file, as a service's does.
+struct Service {
+    directory: tempfile::TempDir,
+    http_address: String,
+    process: Child,
+}
+
+impl Service {
+    fn start() -> Service {
+        let directory = tempfile::tempdir().unwrap();
+        let listeners = [(); 3].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
+        let [peer, partner, http] = listeners.map(|it| it.local_addr().unwrap().port());
+        let config = format!(
+            "shop.enabled = false\n[node]\npeer_address = '127.0.0.1:{peer}'\npartner_address = '127.0.0.1:{partner}'\n\
+             http_address = '127.0.0.1:{http}'"
+        );
+        fs::write(directory.path().join("node.toml"), config).unwrap();
+        let log = fs::File::create(directory.path().join("log")).unwrap();
+        let mut serve = Command::new(ONSALE);
+        serve.args(["serve", "--config", "node.toml"]).current_dir(&directory);
+        let process = serve.stdout(log.try_clone().unwrap()).stderr(log).spawn().unwrap();
+        Service { directory, http_address: format!("127.0.0.1:{http}"), process }
+    }
+
+    fn log(&self) -> String {
+        fs::read_to_string(self.directory.path().join("log")).unwrap()
+    }
+}
+
+impl Drop for Service {
+    fn drop(&mut self) {
+        self.process.kill().unwrap();
+        self.process.wait().unwrap();
+    }
+}
+
+#[test]
+fn first_key_stays_out_of_the_log() {
+    let node = Service::start();
+    until("the node prints its link", || node.log().contains("onsale: open ").then_some(()));
+    let key = stdout_of(Command::new(ONSALE).arg("first-key").current_dir(&node.directory)).unwrap();
+    let request = ApiCall::anonymous("GET", "/v1/keys").header("authorization", &format!("Bearer {}", key.trim()));
+    assert_eq!(request.send_to(&node.http_address).status, 200);
+    assert!(!node.log().contains(key.trim()));
+    let file = fs::metadata(node.directory.path().join("data/first-key")).unwrap();
+    assert_eq!(file.permissions().mode() & 0o777, 0o600);
+}
