@@ -3,8 +3,8 @@
 use serde_json::{Value, json};
 
 use crate::admin::client::{self, ApiCall, Reply, until};
-use crate::admin::matrix::fixture::now_ms;
-use crate::admin::team::session;
+use crate::admin::matrix::fixture::{OPERA, TestNode, now_ms};
+use crate::admin::team::{accept, session};
 
 const NAME: &str = "owner@factors.example";
 const PASSWORD: &str = "correct horse battery";
@@ -82,4 +82,27 @@ fn required_factor_guards_every_way_into_an_account() {
     assert_eq!(events(&recovered, 0).status, 401);
     let token = sign_in("", 0).json();
     assert_eq!(events(token["token"].as_str().unwrap(), 0).problem_reason(), "SECOND_FACTOR_NOT_SET_UP");
+}
+
+#[test]
+fn public_console_requires_a_factor_of_members_who_can_redirect_money() {
+    let node = TestNode::start_with(|config| config.http.public_url = "https://office.example".into());
+    let [manager, clerk] = ["organiser", "box-office"].map(|role| {
+        let member = json!({ "email": format!("{role}@opera.example"), "roles": [role], "organiser": OPERA });
+        session(&accept(&node, &node.call("POST", "/v1/team", &member.to_string())))
+    });
+    assert_eq!(node.call_as(&clerk, "GET", "/v1/events", "").status, 200);
+    assert_eq!(node.call_as(&manager, "GET", "/v1/events", "").problem_reason(), "SECOND_FACTOR_NOT_SET_UP");
+    assert_eq!(node.call_as(&manager, "GET", "/v1/session", "").json()["second_factor"]["required"], true);
+
+    let post = |token: &str, path: &str, body: &str| {
+        call(token, "POST", path).body(body).send_to(&node.local.nodes()[0].http_address)
+    };
+    let secret = post(&manager, "/v1/second-factor-secret", "{}").json();
+    let key = data_encoding::BASE32.decode(secret["secret"].as_str().unwrap().as_bytes()).unwrap();
+    let code = onsale_tickets::rotating::password(&key, now_ms() / 30_000, 6);
+    let enrolment = json!({ "secret": secret["secret"], "new_code": code });
+    let manager = session(&post(&manager, "/v1/second-factor", &enrolment.to_string()));
+    assert_eq!(node.call_as(&manager, "GET", "/v1/events", "").status, 200);
+    assert_eq!(post(&manager, "/v1/second-factor-removal", "{}").problem_reason(), "FORBIDDEN");
 }

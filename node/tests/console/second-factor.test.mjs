@@ -1,9 +1,9 @@
 // Second factors, the confirmation of a stale session, and what ends with a member's access.
 
 import assert from "node:assert/strict";
-import { createHmac } from "node:crypto";
 import { test } from "node:test";
 
+import { appCode } from "../support/authenticator.mjs";
 import { Node } from "../support/node.mjs";
 import { smtpServer } from "../support/smtp.mjs";
 import { go, inspect, press, rig, tab } from "./browser.mjs";
@@ -18,21 +18,6 @@ const topDialog = (page) => page.locator("dialog[open]").last();
 async function enter(within, field, value, label) {
   await within.getByLabel(new RegExp(`^${field}`)).fill(value);
   await press(within, label);
-}
-
-/** Computes what an authenticator app shows, now or some steps later. */
-function appCode(secret, steps = 0) {
-  const bits = [...secret].map((it) => "ABCDEFGHIJKLMNOPQRSTUVWXYZ234567".indexOf(it).toString(2).padStart(5, "0"));
-  const key = Buffer.from(
-    bits
-      .join("")
-      .match(/.{8}/g)
-      .map((byte) => parseInt(byte, 2)),
-  );
-  const counter = Buffer.alloc(8);
-  counter.writeUInt32BE(Math.floor(Date.now() / 30000) + steps, 4);
-  const hash = createHmac("sha1", key).update(counter).digest();
-  return String((hash.readUInt32BE(hash[19] & 15) & 0x7fffffff) % 1e6).padStart(6, "0");
 }
 
 /** Returns the tab of a new manager who has chosen a password. */

@@ -14,6 +14,7 @@ import { connect } from "node:tls";
 import { promisify } from "node:util";
 
 import { press } from "../shop/harness.mjs";
+import { appCode } from "../support/authenticator.mjs";
 import { launch } from "../support/chromium.mjs";
 import { each, read } from "../support/node.mjs";
 import { responds, until } from "../support/program.mjs";
@@ -82,6 +83,12 @@ test("the single-server guide", async (t) => {
     await page.goto(link);
     await page.getByLabel("New password").fill(`a long password: ${button}`);
     await press(page, button);
+    // An operator of a public console needs a second factor.
+    await press(page, "Set up an authenticator app");
+    const dialog = page.locator("dialog[open]").last();
+    await dialog.getByLabel(/^Six-digit/).fill(appCode(await dialog.locator(".secret").innerText()));
+    await press(dialog, "Turn on");
+    await press(page, "I have saved them");
     await page.getByRole("link", { name: "Events", exact: true }).first().waitFor();
   }
 

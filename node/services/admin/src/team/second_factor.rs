@@ -15,14 +15,14 @@ use onsale_api::team_security::{
 };
 use onsale_auth::access_token::{self, AccessClaims};
 use onsale_auth::pass::PassKeys as _;
-use onsale_auth::role::Role;
+use onsale_auth::role::{Right, Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::username;
 use onsale_cluster::author;
-use onsale_cluster::map::ApiKey;
+use onsale_cluster::map::{ApiKey, KeptDefault, Map};
 use onsale_engine::master_key::second_factor_context;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{RequireSecondFactor, SecondFactor};
+use onsale_proto::log::v1::{Access, RequireSecondFactor, SecondFactor};
 use onsale_units::message;
 use onsale_units::url::percent_encode;
 
@@ -48,6 +48,11 @@ fn with_factor(user: &ApiKey, factor: Option<SecondFactor>) -> ApiKey {
     access.second_factor = factor.map(Box::new);
     access.factor_changes = access.factor_changes.wrapping_add(1);
     user
+}
+
+/// Returns whether a member can change where money goes: a payment account, an IBAN or a commission.
+fn can_redirect_money(member: &Access) -> bool {
+    Roles::of(member).is_some_and(|roles| roles.may(Right::ManageEvents))
 }
 
 /// A challenge is a token for another fingerprint than the member's, so it is not a session.
@@ -131,10 +136,18 @@ impl Admin {
         self.user_token(&user, lifetime, Some(now_ms)).await
     }
 
-    /// Refuses a member whose team requires a second factor that they do not have. This runs for every request.
+    /// Returns whether a member must have a second factor. Asking only before a change of the payment details would not
+    /// do, because a thief with the password could set one up then.
+    fn needs_second_factor(&self, map: &Map, member: &Access) -> bool {
+        let is_optional = self.parts.settings.has_local_console || map.keeps(KeptDefault::OptionalSecondFactor);
+        map.second_factor_teams.contains(&member.organiser) || (!is_optional && can_redirect_money(member))
+    }
+
+    /// Refuses a member who needs a second factor and has none. This runs for every request.
     pub fn check_enrolment(&self, caller: &Operator) -> Result<(), Problem> {
         let map = self.map();
-        if map.keys.get(&caller.key_id).is_some_and(|key| map.lacks_second_factor(key)) {
+        let access = map.keys.get(&caller.key_id).and_then(member);
+        if access.is_some_and(|it| it.second_factor.is_none() && self.needs_second_factor(&map, it)) {
             return Err(Problem::new(Reason::SecondFactorNotSetUp, message!("team.factor.missing")));
         }
         Ok(())
@@ -147,7 +160,7 @@ impl Admin {
         let factor = access.second_factor.as_ref();
         Some(SecondFactorStatus {
             enabled: factor.is_some(),
-            required: map.second_factor_teams.contains(&access.organiser),
+            required: self.needs_second_factor(&map, access),
             recovery_codes_left: factor.map_or(0, |it| it.recovery_hashes.len()),
         })
     }
@@ -213,7 +226,7 @@ impl Admin {
 
     pub async fn remove_second_factor(&self, token: &str, code: Option<&str>) -> Result<Token, Problem> {
         let (mut user, session) = self.confirmed_account(token)?;
-        if self.map().second_factor_teams.contains(organiser_of(&user)) {
+        if member(&user).is_some_and(|it| self.needs_second_factor(&self.map(), it)) {
             return Err(Problem::new(Reason::Forbidden, message!("team.factor.required")));
         }
         if user.second_factor().is_some() {
