@@ -15,13 +15,13 @@ struct Service {
 }
 
 impl Service {
-    fn start() -> Service {
+    fn start(http_host: &str) -> Service {
         let directory = tempfile::tempdir().unwrap();
         let listeners = [(); 3].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
         let [peer, partner, http] = listeners.map(|it| it.local_addr().unwrap().port());
         let config = format!(
             "shop.enabled = false\n[node]\npeer_address = '127.0.0.1:{peer}'\npartner_address = '127.0.0.1:{partner}'\n\
-             http_address = '127.0.0.1:{http}'"
+             http_address = '{http_host}:{http}'"
         );
         fs::write(directory.path().join("node.toml"), config).unwrap();
         let log = fs::File::create(directory.path().join("log")).unwrap();
@@ -45,7 +45,7 @@ impl Drop for Service {
 
 #[test]
 fn first_key_stays_out_of_the_log() {
-    let node = Service::start();
+    let node = Service::start("127.0.0.1");
     until("the node prints its link", || node.log().contains("onsale: open ").then_some(()));
     let key = stdout_of(Command::new(ONSALE).arg("first-key").current_dir(&node.directory)).unwrap();
     let request = ApiCall::anonymous("GET", "/v1/keys").header("authorization", &format!("Bearer {}", key.trim()));
@@ -53,4 +53,13 @@ fn first_key_stays_out_of_the_log() {
     assert!(!node.log().contains(key.trim()));
     let file = fs::metadata(node.directory.path().join("data/first-key")).unwrap();
     assert_eq!(file.permissions().mode() & 0o777, 0o600);
+}
+
+#[test]
+fn node_refuses_to_serve_the_network_without_tls() {
+    // Onsale does not recognise this short form of the loopback address, so the test opens no port to the network.
+    let mut node = Service::start("127.1");
+    let status = until("the node stops", || node.process.try_wait().unwrap());
+    assert!(!status.success() && node.log().contains("tls.directory: is required"), "{}", node.log());
+    assert!(!node.directory.path().join("data/first-key").exists());
 }

@@ -218,6 +218,8 @@ impl Cluster {
             _ => 5,
         };
         config.http.operator_key.clone_from(&self.operator_key);
+        // Nodes in network namespaces have addresses that are not on loopback.
+        config.tls.allow_plaintext = self.network.is_some();
         // Small segments are created and deleted even in a short run.
         config.log.segment_mib = SEGMENT_MIB;
         config.raft.entry_bytes_max = ENTRY_BYTES_MAX;

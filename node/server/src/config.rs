@@ -281,7 +281,7 @@ pub struct TlsConfig {
     /// An optional certificate from a public CA, to present to partners and browsers.
     pub certificate: PathBuf,
     pub key: PathBuf,
-    /// Whether to also accept and make plaintext connections, while a cluster migrates to TLS.
+    /// Whether to accept and make plaintext connections beyond loopback, with or without certificates.
     pub allow_plaintext: bool,
 }
 

@@ -20,6 +20,7 @@ use onsale_backup::Store;
 use onsale_backup::service::BackupService;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::{Components, Net};
+use onsale_cluster::map::KeptDefault;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::monitoring;
 use onsale_engine::shedding::{self, ShedMetrics};
@@ -55,6 +56,8 @@ const EMAIL_TIMEOUT: Duration = Duration::from_secs(12);
 /// Limits for downloading an OpenID Connect provider's keys.
 const FETCH_TIMEOUT: Duration = Duration::from_secs(10);
 const KEYS_BYTES_MAX: u64 = 1 << 20;
+
+const READY_POLL: Duration = Duration::from_millis(20);
 
 /// The capacity of the index's queue, in batches of changes.
 const FEED_MAX: usize = 4096;
@@ -489,15 +492,35 @@ fn start_index(
 async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, admin: Arc<Admin>) -> anyhow::Result<()> {
     let forward = HttpForwarder::new(net);
     if !config.cluster.join.is_empty() {
-        return joining::join(&config, config.cluster.join_address(), &forward, &cluster).await;
+        joining::join(&config, config.cluster.join_address(), &forward, &cluster).await?;
+        return require_tls(&config, &cluster).await;
     }
     if config.cluster.founders.len() > 1 {
         joining::found_or_join(&config, &forward, &cluster).await?;
     }
+    require_tls(&config, &cluster).await?;
     let founders = founders(&config);
     let is_first = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
     if is_first && config.http.operator_key.is_empty() {
         joining::create_first_key(&config, &cluster, &admin, &http_origin(&config)).await;
+    }
+    Ok(())
+}
+
+/// Stops a node that would serve the network without TLS. Only the cluster map knows whether the installation did so
+/// before an upgrade, so this waits for it.
+async fn require_tls(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
+    if !config.lacks_tls() {
+        return Ok(());
+    }
+    while !cluster.ready() {
+        tokio::time::sleep(READY_POLL).await;
+    }
+    if !cluster.map().keeps(KeptDefault::Plaintext) {
+        bail!(
+            "tls.directory: is required, because an address is not a loopback address and keys would cross the network \
+             as plain text. Run `onsale certs init`, or set tls.allow_plaintext = true on a network that you trust"
+        );
     }
     Ok(())
 }

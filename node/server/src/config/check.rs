@@ -69,9 +69,8 @@ impl Config {
             let reason = "must be set together with tls.key";
             return Err(invalid_setting("tls.certificate", reason));
         }
-        if !self.tls.is_on() && (self.tls.allow_plaintext || !is_empty(certificate)) {
-            let reason = "is required by the other [tls] settings. Create the directory with `onsale \
-                 certs init`";
+        if !self.tls.is_on() && !is_empty(certificate) {
+            let reason = "is required by tls.certificate. Create the directory with `onsale certs init`";
             return Err(invalid_setting("tls.directory", reason));
         }
         Ok(())
@@ -305,6 +304,11 @@ impl Config {
     pub(crate) fn is_loopback_only(&self) -> bool {
         let node = &self.node;
         self.has_loopback_peers() && is_loopback(&node.partner_address) && is_loopback(&node.http_address)
+    }
+
+    /// Returns whether keys would cross the network as plain text although the operator has not chosen that.
+    pub(crate) fn lacks_tls(&self) -> bool {
+        !self.tls.is_on() && !self.tls.allow_plaintext && !self.is_loopback_only()
     }
 
     /// Returns whether the console is meant only for this machine, as when somebody tries Onsale.
