@@ -144,6 +144,8 @@ pub struct Map {
     pub restore_id: u64,
     /// The number of accepted changes.
     pub version: u64,
+    /// See [`Map::has_removed`].
+    removed_nodes: BTreeSet<NodeId>,
     /// See [`Map::keeps`].
     kept_defaults: BTreeSet<KeptDefault>,
     /// The log level, or 0 if it was never raised.

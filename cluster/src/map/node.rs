@@ -3,6 +3,7 @@
 use onsale_proto::log::v1 as pb;
 
 use super::{Map, MapRejection};
+use crate::level;
 use crate::types::NodeId;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -71,6 +72,11 @@ impl Map {
         self.groups.iter().filter(move |(_, placement)| placement.replicas.contains(&node)).map(|(group, _)| *group)
     }
 
+    /// Returns whether a node was removed and has not returned. Its certificate is still valid, but must be refused.
+    pub fn has_removed(&self, node: NodeId) -> bool {
+        self.removed_nodes.contains(&node) && !self.nodes.contains_key(&node)
+    }
+
     pub(super) fn put_node(&mut self, put: &pb::PutNode) -> Result<(), MapRejection> {
         let entry = NodeEntry::from_proto(put)?;
         let in_use = self.groups_on(entry.id).next().is_some();
@@ -91,6 +97,9 @@ impl Map {
         }
         self.nodes.remove(&remove.node_id);
         self.descriptions.remove(&remove.node_id);
+        if self.log_level() >= level::REMOVED_NODES {
+            self.removed_nodes.insert(remove.node_id);
+        }
         Ok(())
     }
 }

@@ -88,6 +88,7 @@ impl Map {
             second_factor_teams,
             revoked_tokens,
             kept_defaults,
+            removed_nodes,
             reference_salt,
             mail_servers,
             identity_providers,
@@ -123,6 +124,7 @@ impl Map {
         second_factor_teams.clone_from(&later.second_factor_teams);
         revoked_tokens.clone_from(&later.revoked_tokens);
         kept_defaults.clone_from(&later.kept_defaults);
+        removed_nodes.clone_from(&later.removed_nodes);
         // Orders that are reinstated later were derived with it.
         reference_salt.clone_from(&later.reference_salt);
         let mut kept = super::Sellers::clone(&later.sellers);

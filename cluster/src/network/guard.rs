@@ -1,6 +1,6 @@
 //! Authenticates every request on the peer listener. It rejects a request that lacks the shared secret, claims another
-//! node ID than its certificate, comes from a data directory that a takeover has expelled, or is addressed to another
-//! data directory than this node's (see `data_dir.rs`).
+//! node ID than its certificate, has the certificate of a removed node, comes from a data directory that a takeover has
+//! expelled, or is addressed to another data directory than this node's (see `data_dir.rs`).
 
 use std::collections::BTreeMap;
 use std::future::{Ready, ready};
@@ -21,6 +21,7 @@ use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
 use crate::components::ClientIdentity;
 use crate::data_dir::{DataDir, Identity};
+use crate::map::machine::SharedMap;
 
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
 const MEET: &str = "/onsale.cluster.v1.PeerService/Meet";
@@ -120,6 +121,7 @@ pub(crate) struct GuardLayer {
     misaddressed: Arc<Misaddressed>,
     callers: Arc<Callers>,
     fence: Arc<Fence>,
+    map: Arc<SharedMap>,
 }
 
 impl GuardLayer {
@@ -129,8 +131,9 @@ impl GuardLayer {
         misaddressed: Arc<Misaddressed>,
         callers: Arc<Callers>,
         fence: Arc<Fence>,
+        map: Arc<SharedMap>,
     ) -> Self {
-        GuardLayer { secret, dir, misaddressed, callers, fence }
+        GuardLayer { secret, dir, misaddressed, callers, fence, map }
     }
 
     fn check<B>(&self, request: &http::Request<B>) -> Result<(), Status> {
@@ -151,6 +154,12 @@ impl GuardLayer {
         }
         if is_handshake {
             return Ok(());
+        }
+        // The handshake stays open to a removed node, which learns of its removal there.
+        if let Some(ClientIdentity::Node(certified)) = request.extensions().get()
+            && self.map.map().has_removed(*certified)
+        {
+            return Err(Status::unauthenticated(format!("node {certified} was removed from the cluster")));
         }
         if identity(FROM_HEADER).is_some_and(|from| self.fence.is_expelled(from)) {
             return Err(Status::failed_precondition(EXPELLED));

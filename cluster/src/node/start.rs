@@ -297,6 +297,7 @@ impl Node {
                 self.misaddressed.clone(),
                 self.callers.clone(),
                 self.fence.clone(),
+                self.shared_map.clone(),
             ))
             .layer(DateLayer::new(self.components.wall.clone()))
             .http2_keepalive_interval(Some(timeout))

@@ -181,3 +181,31 @@ fn sandbox_webhook_arrives_over_tls() {
     let list = format!("ctl --key {} --json payments list 404", node.local.operator_key());
     until("the money is listed", || node.run(&list).ok().filter(|listed| listed.contains("2500")));
 }
+
+#[test]
+fn removed_node_cannot_join_again_with_its_certificate() {
+    let mut node = TlsNode::start(Config::default());
+    let index = node.local.join_one().unwrap();
+    let remove = format!("ctl --key {} nodes remove 2", node.local.operator_key());
+    until("the node has joined and is removed", || node.run(&remove).ok());
+    node.local.kill(index);
+
+    let dir = node.path("certs/node-2");
+    let (certificate, key) = (dir.join("peer.pem"), dir.join("peer.key"));
+    let client = onsale_tls::Client::new(Arc::new(Tcp), &dir.join("nodes.pem"), Some((&certificate, &key)));
+    let old = &node.local.nodes()[index];
+    let body = serde_json::json!({
+        "node_id": 2, "peer_address": old.peer_address, "partner_address": old.partner_address, "http_address": old.http_address,
+    })
+    .to_string();
+    let request = format!("POST /v1/nodes HTTP/1.1\r\nhost: a\r\ncontent-length: {}\r\n\r\n{body}", body.len());
+    let status = crate::support::partner::new_runtime().block_on(async {
+        let mut stream = client.unwrap().for_http_1().dial(&node.local.nodes()[0].http_address).await.unwrap();
+        stream.write_all(request.as_bytes()).await.unwrap();
+        stream.flush().await.unwrap();
+        let mut status = [0; 12];
+        stream.read_exact(&mut status).await.unwrap();
+        status
+    });
+    assert_eq!(String::from_utf8_lossy(&status), "HTTP/1.1 403");
+}

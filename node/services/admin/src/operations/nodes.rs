@@ -109,6 +109,11 @@ impl Admin {
                 .into())
             };
         }
+        if self.speaks_tls() && map.has_removed(node.node_id) {
+            let reason = "node_id: this node was removed, and adding its ID again would make its old certificate valid. \
+                 Choose an unused ID, and issue certificates for that";
+            return Err(Problem::new(Reason::Forbidden, reason).with("node_id", node.node_id).into());
+        }
         let put = PutNode {
             node_id: node.node_id,
             peer_address: node.peer_address,
