@@ -63,7 +63,7 @@ fn email_works_once_and_signing_out_ends_the_session() {
 
     let mut copy = Buyer { cookies: buyer.cookies.clone(), ..browser() };
     assert!(is_signed_in(&mut copy));
-    buyer.open("/en/sign-out", "confirm=1");
+    assert_eq!(buyer.open("/en/sign-out", "confirm=1").header("clear-site-data"), "\"storage\"");
     assert!(!is_signed_in(&mut copy));
     buyer.open(&email.link, &form);
     assert!(!is_signed_in(&mut buyer), "the form in the browser's history starts no new session");

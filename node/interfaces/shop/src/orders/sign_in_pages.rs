@@ -263,7 +263,8 @@ pub(crate) async fn sign_out(cx: Context) -> Reply {
     recent::clear(&cx);
     cx.set_cookie(crate::page::BASKET_COOKIE, "", Some(Duration::ZERO));
     sign_in::end_session(&cx).await?;
-    cx.redirect("/orders?done=signed_out")
+    // This deletes the tickets that the browser has saved for offline use.
+    Ok(cx.redirect("/orders?done=signed_out")?.header("clear-site-data", "\"storage\""))
 }
 
 async fn show(cx: &Context, event_id: u64, title: &str, has_failed: bool, body: Markup) -> Reply {
