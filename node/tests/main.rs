@@ -7,6 +7,7 @@ mod bookers;
 mod dashboards;
 mod edge;
 mod first_start;
+mod kept_defaults;
 mod manual;
 mod membership;
 mod money_walk;

@@ -15,6 +15,10 @@ pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/events/{event_id}/unsafe-settings", needs(ManageEvents), of_event)
         .response::<UnsafeSettings>()
         .summary("Lists an event's unsafe settings, each with the request that fixes it.");
+    routes.delete("/v1/kept-defaults/{default}", needs(ManageKeys), drop_kept_default)
+        .summary("Drops an unsafe default that an upgrade has kept: `open_metrics` or `optional_second_factor`.");
+    routes.delete("/v1/keys/{key_id}/all-orders", needs(ManageKeys).organiser_scoped(), limit_key)
+        .summary("Limits a box-office key to the orders of its partner.");
 }
 
 async fn list(call: Call) -> Response {
@@ -28,4 +32,14 @@ async fn of_event(call: Call) -> Response {
         Ok(UnsafeSettings { settings: admin.unsafe_event_settings(event_id).await?, events_elsewhere: Vec::new() })
     })
     .await
+}
+
+async fn drop_kept_default(call: Call) -> Response {
+    let name = call.param("default").to_owned();
+    call.reply_empty(move |admin| async move { admin.drop_kept_default(&name).await }).await
+}
+
+async fn limit_key(call: Call) -> Response {
+    let (caller, key_id) = (call.caller()?, crate::partners::key_id(&call));
+    call.reply_empty(move |admin| async move { admin.limit_to_own_orders(&caller, &key_id).await }).await
 }

@@ -29,6 +29,7 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
         allow_private: config.notifications.allow_private.clone(),
         cluster_secret: config.cluster.secret.clone(),
         has_tls: config.tls.is_on(),
+        serves_plaintext: !config.tls.is_on() && !config.is_loopback_only(),
         retention_every_s: config.privacy.retention_every_s,
         providers,
         destinations: config.notifications.destinations.clone(),

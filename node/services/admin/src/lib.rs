@@ -95,6 +95,8 @@ pub struct Settings {
     pub allow_private: Vec<String>,
     pub cluster_secret: String,
     pub has_tls: bool,
+    /// Whether the node has no TLS, and an address that is not on loopback.
+    pub serves_plaintext: bool,
     pub retention_every_s: u32,
     /// Shared with the engine, so that each account has one request budget.
     pub providers: Providers,

@@ -1,7 +1,8 @@
 //! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
 //!
-//! `events` has the rows of an event. Those of keys and of the installation belong in `unsafe_settings`.
+//! `events` has the rows of an event, and `access` those of keys and sign-in.
 
+mod access;
 mod events;
 
 use futures::future::BoxFuture;
@@ -16,6 +17,7 @@ impl Admin {
     /// Lists what the caller may fix. Finished events are left out.
     pub async fn unsafe_settings(&self, caller: &Operator) -> UnsafeSettings {
         let mut found = UnsafeSettings::default();
+        found.settings.extend(self.unsafe_access_settings(caller));
         if caller.role.may(Right::ManageEvents) {
             for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
                 match self.unsafe_event_settings(event.sale_id).await {

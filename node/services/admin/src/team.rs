@@ -13,4 +13,4 @@ mod second_factor;
 pub(crate) mod session;
 mod sso;
 pub(crate) mod uploads;
-mod usernames;
+pub(crate) mod usernames;

@@ -238,6 +238,11 @@ impl Route {
                 node.post("/v1/team", &invitation.to_string());
                 invitation["email"].as_str().unwrap().into()
             }
+            "{key_id}" if self.path.ends_with("/all-orders") => {
+                let key = json!({ "role": "box-office", "organiser": OPERA, "partner_id": 1, "all_orders": true });
+                node.post("/v1/keys", &key.to_string())["key_id"].as_str().unwrap().into()
+            }
+            "{default}" => "open_metrics".into(),
             "{key_id}" => node.post("/v1/keys", SCANNER)["key_id"].as_str().unwrap().into(),
             "{node_id}" if self.method == "DELETE" || self.path.ends_with("/drain") => {
                 let node_id = unique_number();

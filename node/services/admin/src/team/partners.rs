@@ -214,6 +214,8 @@ impl Admin {
                 self.revoke(caller, &earlier, Some(first)).await?;
             }
             let put = self.parts.cluster.change_map(Change::PutKey(put));
+            let choices = Vec::from_iter((all_orders == Some(true)).then_some("a key for all partners' orders"));
+            let put = self.choose_unsafely(&organiser, &choices, Box::pin(put));
             map = author::with_organiser(&organiser, put).await.map_err(map_change_failed)?;
         }
         let history = self.key_history().await?;

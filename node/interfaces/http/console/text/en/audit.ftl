@@ -56,6 +56,7 @@ console-audit-action-imports-undo = Import undone
 console-audit-action-invitations = Node invitation
 console-audit-action-invoices = Invoices
 console-audit-action-invoices-settings = Invoice settings
+console-audit-action-kept-defaults = Default of an earlier version
 console-audit-action-keys = User or API key
 console-audit-action-keys-new = User or API key created
 console-audit-action-leases = Offline box office

@@ -56,6 +56,7 @@ console-audit-action-imports-undo = 撤销导入
 console-audit-action-invitations = 节点邀请
 console-audit-action-invoices = 发票
 console-audit-action-invoices-settings = 发票设置
+console-audit-action-kept-defaults = 较早版本的默认设置
 console-audit-action-keys = 用户或 API 密钥
 console-audit-action-keys-new = 创建用户或 API 密钥
 console-audit-action-leases = 离线售票点

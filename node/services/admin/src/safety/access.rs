@@ -1,0 +1,121 @@
+//! The unsafe settings of keys, and the defaults that an installation has kept from an earlier release.
+
+use onsale_api::operation::{Answer, Operator};
+use onsale_api::problem::{Problem, Reason};
+use onsale_api::safety::{SafetyFix, UnsafeSetting};
+use onsale_auth::role::{Right, Role};
+use onsale_auth::username;
+use onsale_cluster::level;
+use onsale_cluster::map::{ApiKey, KeptDefault, Map};
+use onsale_proto::log::v1::map_change::Change;
+use onsale_units::{Message, message};
+use serde_json::Value;
+
+use crate::team::partners::roles_of;
+use crate::team::usernames::{self, organiser_of};
+use crate::{Admin, house_box_office};
+
+/// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
+const DROPPABLE: [(&str, KeptDefault); 2] =
+    [("open_metrics", KeptDefault::OpenMetrics), ("optional_second_factor", KeptDefault::OptionalSecondFactor)];
+
+impl Admin {
+    pub(super) fn unsafe_access_settings(&self, caller: &Operator) -> Vec<UnsafeSetting> {
+        let (map, settings, mut found) = (self.map(), &self.parts.settings, Vec::new());
+        if !caller.role.may(Right::ManageKeys) {
+            return found;
+        }
+        let mut add = |kind: &str, subject: String, (risk, remedy): (Message, Message), path: String| {
+            let fix = SafetyFix::new("DELETE", path, Value::Null);
+            found.push(UnsafeSetting { kind: kind.to_owned(), event_id: None, subject, risk, remedy, fix });
+        };
+        for (name, default) in DROPPABLE.into_iter().filter(|(_, it)| caller.organiser.is_none() && map.keeps(*it)) {
+            let texts = match default {
+                KeptDefault::OpenMetrics if !settings.metrics_need_key => {
+                    (message!("unsafe.metrics"), message!("unsafe.metrics_fix"))
+                }
+                KeptDefault::OptionalSecondFactor if !settings.has_local_console => {
+                    (message!("unsafe.factor"), message!("unsafe.factor_fix"))
+                }
+                _ => continue,
+            };
+            add(name, String::new(), texts, format!("/v1/kept-defaults/{name}"));
+        }
+        for key in map.keys.values().filter(|key| caller.can_access(organiser_of(key)) && has_unchosen_reach(&map, key))
+        {
+            let id = username::strip_own_suffix(&key.key_id, caller.organiser.as_deref());
+            let holder = key.access.as_ref().map(|it| it.holder.as_str()).filter(|it| !it.is_empty());
+            let subject = holder.map_or_else(|| id.to_owned(), |holder| format!("{holder} ({id})"));
+            let path = format!("/v1/keys/{}/all-orders", onsale_units::url::percent_encode(id));
+            add("key_for_all_orders", subject, (message!("unsafe.key"), message!("unsafe.key_fix")), path);
+        }
+        if caller.organiser.is_none() && settings.serves_plaintext {
+            let (risk, remedy) = (message!("unsafe.plaintext"), message!("unsafe.plaintext_fix"));
+            let (kind, subject) = ("plaintext".to_owned(), String::new());
+            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
+        }
+        found
+    }
+
+    /// Replaces a default of an earlier release with today's, for good.
+    pub async fn drop_kept_default(&self, name: &str) -> Answer<()> {
+        let Some((_, default)) = DROPPABLE.into_iter().find(|(known, _)| *known == name) else {
+            let names = DROPPABLE.map(|(name, _)| name).join(" or ");
+            return Err(Problem::new(Reason::UnknownPath, format!("name: must be {names}")).into());
+        };
+        self.require_level(level::KEPT_DEFAULTS)?;
+        self.require_owner()?;
+        if default == KeptDefault::OptionalSecondFactor {
+            // Managers would be locked out if nobody could set up a factor.
+            let master = self.shop_master().await;
+            master.map_err(|error| Problem::new(Reason::Conflict, format!("cannot store second factors: {error}")))?;
+        }
+        self.change_map(Change::DropKeptDefault(default.into())).await
+    }
+
+    /// Limits a box-office key to its partner's orders.
+    pub async fn limit_to_own_orders(&self, caller: &Operator, key_id: &str) -> Answer<()> {
+        let map = self.map();
+        let before = match &caller.organiser {
+            Some(own) => usernames::find(&map, key_id, own),
+            None => map.keys.get(key_id),
+        };
+        let before = before.ok_or_else(|| Problem::new(Reason::UnknownKey, "no key has this ID"))?;
+        if !is_outside_box_office(before) {
+            return Err(Problem::bad_request("key_id: must be a partner's box-office key").into());
+        }
+        let mut after = before.clone();
+        after.access.get_or_insert_default().all_orders = Some(false);
+        self.replace_key(before, &after).await
+    }
+}
+
+fn is_outside_box_office(key: &ApiKey) -> bool {
+    roles_of(key).has(Role::BoxOffice) && ![0, house_box_office::partner().id].contains(&key.partner)
+}
+
+/// Returns whether a key handles other partners' orders only because an earlier release made that the default.
+fn has_unchosen_reach(map: &Map, key: &ApiKey) -> bool {
+    is_outside_box_office(key)
+        && key.access.as_ref().is_some_and(|access| access.all_orders.is_none())
+        && map.sellers.owner(key.partner).is_none()
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_proto::log::v1::Access;
+
+    use super::*;
+
+    #[test]
+    fn only_an_outside_key_without_a_choice_is_unsafe() {
+        let is_unsafe = |partner, all_orders| {
+            let access = Some(Access { role: Role::BoxOffice.to_stored().into(), all_orders, ..Access::default() });
+            let key = ApiKey { key_id: "key".into(), partner, salt: vec![], hash: vec![1], operator: false, access };
+            has_unchosen_reach(&Map::default(), &key)
+        };
+        assert!(is_unsafe(1, None));
+        assert!(!is_unsafe(1, Some(true)) && !is_unsafe(1, Some(false)));
+        assert!(!is_unsafe(0, None) && !is_unsafe(house_box_office::partner().id, None));
+    }
+}
