@@ -122,6 +122,29 @@ fn limits_saved_for_a_series_are_not_lost_by_accident() {
 }
 
 #[test]
+fn shared_limit_follows_the_price_list() {
+    let event = create_event("SharedRaised");
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    let save = |limit: &str| {
+        let prices = PRICES.to_owned() + &RULE.replace("uses_per_code = 1", &format!("codes = 'FEW'{limit}"));
+        send(patch(&path("/series"), &json!({ "prices": prices, "state": "open" }).to_string()), 0).to_string()
+    };
+    let total = || cart(event, "few", 0)["price"]["total"].clone();
+    let shared = || send(get(&path("/codes/shared")), 0)["offers"][0]["uses_per_code"].clone();
+    send(patch(&path(""), r#"{"starts_at": "2099-01-01"}"#), 0);
+    send(post(&path("/series"), r#"{"every": "day", "count": 2}"#), 0);
+    save(", uses_per_code = 1");
+    assert_eq!([total(), total()], [1500, 3000]);
+
+    save(", uses_per_code = 2");
+    assert_eq!(shared(), 2);
+    until("the code has another use", || (total() == 1500).then_some(()));
+    assert_eq!(total(), 3000);
+    assert!(save("").contains("still applies"));
+    assert_eq!(shared(), 2);
+}
+
+#[test]
 fn organisers_limit_covers_later_events_until_they_are_handed_over() {
     let hand_over = |event: u64, organiser: &str| {
         send(patch(&format!("/v1/events/{event}"), &json!({ "organiser": organiser }).to_string()), 0)

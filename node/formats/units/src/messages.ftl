@@ -488,6 +488,7 @@ console-detail-shared-copy = the copy has the series' shared limits for { $name 
 console-detail-shared-currency = the shared budget is in { $currency }, so the code gives no discount in this event
 # $name is quoted.
 console-detail-shared-dates = { $name } has single-use codes, so its limits now count over all dates
+console-detail-shared-followed = the limits of { $name } are shared with other events, and have changed for all of them together
 # $name is quoted.
 console-detail-shared-left = the previous organiser's shared limits and codes for { $name } no longer apply to this event. Check its limits
 console-detail-shared-lower = this event's price list has a lower limit, which still applies to it
@@ -496,6 +497,7 @@ console-detail-shared-many = at most { $most } generated and imported codes can 
 console-detail-shared-organiser = cannot change the organiser: used promo codes of { $name } would work again. Remove it from this event's price list, or end its sharing first
 # $name is quoted.
 console-detail-shared-overlap = another series already shares { $name }. Stop sharing it there, or use another name
+console-detail-shared-stays = { $name } shares a lower limit with other events, which still applies. Change it under Shared promo codes
 # $name is quoted.
 console-detail-shared-upgrade = the single-use codes of { $name } work once on each date. Share them when the upgrade is finished
 # $name is quoted.

@@ -46,12 +46,16 @@ impl Admin {
         let list = self.compile_prices(event_id, start_ms, text, price_list::read, true);
         let list = list.await?;
         self.check_list(caller, event_id, &list).await?;
+        let mut notes = Vec::new();
         if list.code_targets().next().is_some() {
+            notes = Box::pin(self.follow_saved_limits(event_id, &list)).await?;
             Box::pin(self.join_offers(event_id)).await?;
         }
         let put = Command::SetPrices(Arc::new(PriceList { list, source }));
         let applied = self.command(event_id, key, put).await?;
-        Ok(self.with_file_warnings(applied).await)
+        let mut applied = self.with_file_warnings(applied).await;
+        applied.warnings.extend(notes);
+        Ok(applied)
     }
 
     /// Checks that the caller may give the event this list.

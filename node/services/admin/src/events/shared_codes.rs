@@ -2,6 +2,7 @@
 
 mod members;
 mod safeguards;
+mod saved_limits;
 
 use std::sync::Arc;
 

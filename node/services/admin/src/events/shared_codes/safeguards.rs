@@ -104,9 +104,7 @@ impl Admin {
             return Ok(false);
         }
         self.update_offer_events(organiser, &overview).await?;
-        // Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
-        let hash = xxh3_64(format!("{terms:?}").as_bytes());
-        let key = IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash));
+        let key = self.offer_key(terms);
         let share = Service::ShareOffer { offer: None, terms: terms.clone() };
         // Another date of the series may have created it meanwhile.
         if let Err(refusal) = self.run_for_organiser(organiser, key, share).await
@@ -115,6 +113,12 @@ impl Admin {
             return Err(refusal);
         }
         Ok(true)
+    }
+
+    /// Each attempt compares states afresh, so it has its own key. The top 48 bits are the time.
+    pub(super) fn offer_key(&self, terms: &Terms) -> IdempotencyKey {
+        let hash = xxh3_64(format!("{terms:?}").as_bytes());
+        IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | u128::from(hash))
     }
 }
 
