@@ -181,6 +181,21 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
 }
 
 #[test]
+fn till_gives_out_no_more_than_it_holds() {
+    let node = TestNode::start();
+    let ann = invite_staff(&node, "box-office", "Ann");
+    let till = ann.open_till(open_request());
+    ann.sell(open_event(&node), "cash", "");
+    let (path, removal) = (format!("{till}/movements"), |amount: i64| json!({ "amount": -amount, "note": "Safe" }));
+    assert_eq!(ann.refusal(&path, removal(12_051)), "CONFLICT");
+    let key = id();
+    for _attempt in 0..2 {
+        assert_eq!(ann.send("POST", &path, &removal(12_050).to_string(), &key).status, 200);
+    }
+    assert_eq!(ann.get(&till)["expected"], 0);
+}
+
+#[test]
 fn refund_of_a_cancelled_show_is_paid_once_and_agrees_with_the_ledger() {
     let node = TestNode::start();
     let (ann, event) = (invite_staff(&node, "box-office", "Ann"), open_event(&node));

@@ -650,6 +650,7 @@ console-detail-till-limit = { $english }
 console-detail-till-name = { $english }
 console-detail-till-paid = this is not the amount that is owed, perhaps because a colleague has paid it. Check the order before you hand over any money
 console-detail-till-partner = the partner that sold this order has been asked to pay the refund. If it has agreed not to, set `instead_of_partner`
+console-detail-till-short = the drawer does not hold that much cash. Check the amount, or first record the cash that was added
 console-detail-till-unknown = the cash session does not exist, or belongs to other staff. Choose one from the list
 console-detail-till-zero = amount: must not be zero
 console-detail-upload-missing = no reachable node has an intact copy of this picture. Try again later, or upload the same file again

@@ -566,6 +566,7 @@ console-detail-till-limit = 每个主办方最多同时开 200 个钱箱，每�
 console-detail-till-name = 同名钱箱已开班。请使用该钱箱、将其结班或换一个名称
 console-detail-till-paid = 金额与应退款不符，可能已由同事退还。交付款项前请先核对订单
 console-detail-till-partner = 已通知售出此订单的合作方退款。如对方已同意不再退款，请设置 `instead_of_partner`
+console-detail-till-short = 钱箱中没有这么多现金。请核对金额，或先登记已放入的现金。
 console-detail-till-unknown = 该班次不存在或属于其他员工，请从列表中选择
 console-detail-till-zero = 金额不能为零
 console-detail-upload-missing = 可连接的节点上都没有这张图片的完整副本。请稍后重试，或重新上传同一文件

@@ -45,7 +45,8 @@ pub struct OpenTill {
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MoveCash {
-    /// In minor units: positive for cash that is put into the drawer, and negative for cash that is taken out.
+    /// In minor units: positive for cash that is put into the drawer, and negative for cash that is taken out. No more
+    /// than the expected cash can be taken out.
     amount: i64,
     /// The reason. It is stored unencrypted, so it should not name a buyer.
     note: String,
@@ -189,6 +190,16 @@ pub async fn move_cash(caller: &Caller, key: IdempotencyKey, id: u128, body: Mov
     let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
     if amount == 0 {
         return Err(Problem::bad_request(message!("till.zero")).into());
+    }
+    // A retry must not fail because of the cash that its first attempt removed.
+    let is_new = till.session.closing().is_none() && till.session.steps.iter().all(|step| step.call != key.0);
+    if amount < 0 && is_new {
+        let report = report(caller, id).await?;
+        // The takings of an unavailable event may be in the drawer.
+        if report.unavailable.is_empty() && report.expected + amount < 0 {
+            let problem = Problem::new(Reason::Conflict, message!("till.short")).permanent();
+            return Err(problem.with("expected", report.expected).into());
+        }
     }
     let mut step = step(caller, key, Action::MoveCash);
     (step.amount, step.note) = (amount, note);
