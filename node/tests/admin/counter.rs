@@ -94,3 +94,36 @@ fn only_the_venues_clerks_collect_reservations_and_issue_complimentary_tickets()
     assert_eq!(hold(&agency, true).status, 403);
     assert_eq!(hold(&clerk, true).status, 200);
 }
+
+#[test]
+fn reservation_is_kept_until_its_own_slot_or_day() {
+    let node = TestNode::start();
+    let hours = json!({
+        "from": "2083-03-06", "until": "2083-03-07", "every_minutes": 60,
+        "weekly": [{ "weekdays": [6, 7], "first": "10:00", "last": "10:00" }],
+    });
+    let product = |name: &str| json!({ "name": name, "capacity": 9, "prices": { "adult": "16" } });
+    let mut slots = product("Entry");
+    slots["hours"] = hours;
+    let days = [("Saturday", 6), ("Sunday", 7)].map(|(name, day)| {
+        let mut ticket = product(name);
+        (ticket["from"], ticket["until"]) =
+            (json!(format!("2083-03-0{day}T10:00")), json!(format!("2083-03-0{day}T22:00")));
+        ticket
+    });
+    for products in [json!([slots]), json!(days)] {
+        let new = json!({
+            "event": { "name": "Fair", "organiser": OPERA, "time_zone": "UTC", "test_mode": true },
+            "edits": { "currency": "EUR", "types": [{ "id": "adult" }], "products": products },
+        });
+        let path = format!("/v1/events/{}", node.post("/v1/events-from-products", &new.to_string())["event_id"]);
+        node.post(&format!("{path}/open"), "");
+        let cart = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"quantity": 2, "section": 1}]}"#);
+        assert!(cart["collect_by"].as_str().unwrap().starts_with("2083-03-07T09:30"), "{cart}");
+        node.put(&format!("{path}/holds/{}/reservation", cart["hold_id"].as_str().unwrap()), r#"{"name": "Ada"}"#);
+        assert_eq!(
+            node.get(&format!("{path}/reservations"))["reservations"][0]["cart"]["deadline"],
+            cart["collect_by"]
+        );
+    }
+}

@@ -5,6 +5,7 @@ pub mod answers;
 pub mod attendance;
 pub mod badges;
 pub(crate) mod check_in;
+mod collection;
 pub mod contact;
 pub mod counter;
 pub mod door_list;

@@ -40,7 +40,10 @@ pub fn draft_access(listing: &Listing, current: Option<DraftAccess>) -> Option<D
 pub fn is_invited_only(organiser: &str) -> bool {
     !organiser.is_empty()
 }
-pub const WAITING_LIST_RESERVES_FOR: &str = "12 hours";
 
 /// Whether a box-office key handles other partners' orders, with their barcodes and buyers.
 pub const BOX_OFFICE_KEY_HANDLES_ALL_ORDERS: bool = false;
+/// How long before its tickets admit a reservation must be collected, and the least time that it is kept.
+pub const RESERVATION_MARGIN_MS: u64 = 30 * 60_000;
+/// How long a reservation is kept if its tickets have no start, or admit on later days too.
+pub const OPEN_RESERVATION_MS: u64 = 86_400_000;

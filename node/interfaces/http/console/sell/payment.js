@@ -170,7 +170,7 @@ export function payment(page, tariff, questions, cart, ondone) {
     askReservation(
       page,
       t("reserve.confirm", { count: held.places.length }),
-      { name: name.value, email: email.value },
+      { name: name.value, email: email.value, until: held.collect_by },
       (body) => settle(page.path, { method: "PUT", tail: `/holds/${held.hold_id}/reservation`, body }).then(ondone),
     );
   }

@@ -1,6 +1,6 @@
 // Reservations at the counter: their form, and their list with a search.
 
-import { get, now, send } from "../api.js";
+import { get, send } from "../api.js";
 import { formDialog, problemBox, submit } from "../ask.js";
 import { empty, iconButton, panel } from "../components.js";
 import { button, field, fill, h, input, mutedText, refill } from "../dom.js";
@@ -8,7 +8,6 @@ import { money, seatName, t, time, toLocalTime, toTimestamp } from "../text.js";
 
 const ROWS_MAX = 20;
 const SEATS_SHOWN = 3;
-const MINUTE_MS = 60_000;
 
 /** @param {Api["Reservation"]} reservation */
 export const nameOf = ({ name }) => name || t("reserve.erased");
@@ -22,18 +21,9 @@ const searchKey = (text) =>
     .replace(/[^\p{L}\p{N}]/gu, "");
 
 /**
- * Proposes half an hour before the start, but at least half an hour from now.
- * @param {Page} page
- */
-function defaultDeadline({ event }) {
-  const at = event.starts_at ? Date.parse(event.starts_at) - 30 * MINUTE_MS : now() + 24 * 60 * MINUTE_MS;
-  return Math.max(at, now() + 30 * MINUTE_MS);
-}
-
-/**
  * @param {Page} page
  * @param {string} title
- * @param {{name?: string, email?: string, phone?: string, until?: string}} known
+ * @param {{name?: string, email?: string, phone?: string, until: string}} known
  * @param {(body: Api["ReserveInput"], key: string) => Promise<unknown>} write
  */
 export function askReservation(page, title, known, write, confirm = title) {
@@ -51,7 +41,7 @@ export function askReservation(page, title, known, write, confirm = title) {
       input(
         t("reserve.until"),
         "until",
-        { type: "datetime-local", required: true, value: toLocalTime(known.until ?? defaultDeadline(page), page.zone) },
+        { type: "datetime-local", required: true, value: toLocalTime(known.until, page.zone) },
         t("reserve.until.hint"),
       ),
     ],

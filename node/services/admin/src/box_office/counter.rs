@@ -306,13 +306,20 @@ pub(crate) struct HoldView {
     /// Each ticket's first place, which the cart asks for again when it changes, and its last section.
     tickets: Vec<(SeatRef, u16)>,
     priced: Option<PriceWithList>,
+    pub(super) collect_by_ms: u64,
     now_ms: u64,
 }
 
 impl HoldView {
     pub(crate) fn new(sale: &Sale, hold: &Hold, now_ms: u64) -> HoldView {
         let tickets = sale.hold_details(hold).tickets;
+        let collect_by_ms = if sale.reservation_contact(hold.id).is_some() {
+            hold.deadline_ms
+        } else {
+            super::collection::default_deadline_ms(sale, tickets.iter().map(|it| it.place.section), now_ms)
+        };
         HoldView {
+            collect_by_ms,
             hold: hold.clone(),
             tickets: tickets.iter().map(|it| (it.place, it.last_section)).collect(),
             priced: sale.price_of_hold(hold.id),
@@ -343,6 +350,7 @@ impl HoldView {
             hold_id: id_text(hold.id.0),
             deadline: time_text(hold.deadline_ms),
             left_ms: hold.deadline_ms.saturating_sub(self.now_ms),
+            collect_by: time_text(self.collect_by_ms),
             places: places.collect(),
             unused_codes: unused.cloned().map(Into::into).collect(),
             price: price.map(Into::into),

@@ -6,13 +6,12 @@ use onsale_api::requests::Reserve;
 use onsale_api::responses::{Reservation, Reservations};
 use onsale_domain::command::Service;
 use onsale_domain::ids::{HoldId, IdempotencyKey};
+use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::DisclosureKind;
 
+use crate::box_office::collection::latest_deadline_ms;
 use crate::box_office::counter::{HoldView, in_house_only_error, is_in_house};
 use crate::{Admin, blocking, seller};
-
-/// The longest reservation for an event without an end time.
-const UNDATED_MAX_MS: u64 = 366 * 86_400_000;
 
 pub async fn reserve(
     admin: &Admin,
@@ -26,12 +25,18 @@ pub async fn reserve(
     if !is_in_house(admin, caller, event_id).await? {
         return Err(in_house_only_error());
     }
-    let until_ms = zone
-        .parse_time(request.until.trim())
-        .ok_or_else(|| Problem::bad_request("until: must be a time such as 2027-02-01T19:00"))?;
-    let until_ms = u64::try_from(until_ms).unwrap_or(0);
-    let (ends_ms, now_ms) = admin.read(&replica, |sale, now_ms| (sale.event_ends_ms(), now_ms)).await?;
-    let latest_ms = ends_ms.unwrap_or(now_ms + UNDATED_MAX_MS);
+    let read = admin.read(&replica, move |sale, now_ms| {
+        let default_ms = sale.hold(hold).map(|hold| HoldView::new(sale, hold, now_ms).collect_by_ms);
+        (default_ms, latest_deadline_ms(sale, now_ms), now_ms)
+    });
+    let (default_ms, latest_ms, now_ms) = read.await?;
+    let until_ms = match &request.until {
+        Some(text) => {
+            let invalid = || Problem::bad_request("until: must be a time such as 2027-02-01T19:00");
+            u64::try_from(zone.parse_time(text.trim()).ok_or_else(invalid)?).unwrap_or(0)
+        }
+        None => default_ms.ok_or_else(|| Problem::rejected(Rejection::UnknownHold))?,
+    };
     if until_ms <= now_ms || until_ms > latest_ms {
         let reason = onsale_units::message!("sell.until", zone.format_time(latest_ms as i64));
         return Err(Problem::bad_request(reason).into());

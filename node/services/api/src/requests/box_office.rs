@@ -110,8 +110,9 @@ pub struct Reserve {
     email: String,
     #[serde(default)]
     phone: String,
-    /// When uncollected seats are released. Without an offset, it is the venue's time.
-    pub until: String,
+    /// When uncollected seats are released. Without an offset, it is the venue's time. It defaults to the cart's
+    /// `collect_by`.
+    pub until: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]

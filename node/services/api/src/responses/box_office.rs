@@ -12,6 +12,8 @@ pub struct Cart {
     pub deadline: String,
     /// Milliseconds until the hold expires, by the cluster's clock.
     pub left_ms: u64,
+    /// The deadline of a reservation that names none: shortly before the time slot, day or start of its tickets.
+    pub collect_by: String,
     pub places: Vec<CartPlace>,
     /// Null if the event has no price list.
     pub price: Option<CartPrice>,
