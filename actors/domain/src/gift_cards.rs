@@ -11,7 +11,7 @@ mod recovery;
 mod reservation;
 
 pub use book::Books;
-pub use queries::{CardPage, CardView, FindCards, ListCards};
+pub use queries::{CardPage, CardView, FindCards, ListCards, SellsGiftCards};
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

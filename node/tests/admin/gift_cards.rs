@@ -1,8 +1,9 @@
 //! Gift cards at the counter, through the HTTP API. A card is worth 50, and a ticket costs 30.
 
+use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
-use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode};
+use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text};
 use crate::admin::members::{add_undated, join};
 
 const OWNER: &str = "organiser=Opera&test_mode=true";
@@ -86,4 +87,36 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
     refund(order, "refund");
     await_balance(node, code, 0);
     assert_eq!(node.get(&format!("/v1/gift-cards?{OWNER}"))["liability"][0]["amount"], 1_000);
+}
+
+#[test]
+fn card_keeps_its_code_unless_somebody_receives_the_new_one() {
+    let node = &TestNode::start();
+    let seller = add_seller(node);
+    // The counter never shows the code of a card that a partner has sold.
+    let sold = id_text(&node.order(card_hold(seller)));
+    let ticket = format!("/v1/events/{seller}/orders/{sold}/tickets/1");
+    let refused = node.call("POST", &format!("{ticket}/reissue"), "").text();
+    assert!(refused.contains("Add an email address"), "{refused}");
+    let named = node.call("PUT", &format!("{ticket}/holder"), r#"{"holder": "Ada"}"#);
+    assert_eq!(named.problem_reason(), "NOT_FOR_GIFT_CARDS");
+
+    let hold =
+        node.post(&format!("/v1/events/{seller}/counter/holds"), r#"{"lines": [{"quantity": 1, "section": 0}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "typo@example.org" });
+    let order = node.post(&format!("/v1/events/{seller}/counter/orders"), &order.to_string());
+    let customer = crate::admin::client::until("the buyer is a customer", || {
+        let found = node.get("/v1/customers?organiser=Opera&q=typo@example.org");
+        found["customers"][0]["customer_id"].as_str().map(str::to_owned)
+    });
+    node.post(&format!("/v1/customers/{customer}/correct-email"), r#"{"email": "ada@example.org"}"#);
+    let after = node.get(&format!("/v1/events/{seller}/orders/{}/tickets", order["order_id"].as_str().unwrap()));
+    assert!(order["tickets"][0]["code"].is_string());
+    assert_eq!(after["tickets"][0]["code"], order["tickets"][0]["code"]);
+}
+
+fn card_hold(event_id: u64) -> pb::PlaceHoldRequest {
+    let line = pb::hold_line::Line::GeneralAdmission(pb::GeneralAdmission { section: 0, quantity: 1 });
+    let lines = vec![pb::HoldLine { line: Some(line), ..Default::default() }];
+    pb::PlaceHoldRequest { event_id, idempotency_key: id(), lines, ..Default::default() }
 }

@@ -4,6 +4,7 @@
 use std::sync::Arc;
 
 use super::{Basis, Progress};
+use crate::gift_cards::SellsGiftCards;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::ledger::fee_query::GetFee;
 use crate::orders::Money;
@@ -43,6 +44,7 @@ impl Sale {
             GetRenewal::NUMBER => self.answer_as::<GetRenewal>(query, now_ms),
             QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
             GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
+            SellsGiftCards::NUMBER => self.answer_as::<SellsGiftCards>(query, now_ms),
             GetFee::NUMBER => self.answer_as::<GetFee>(query, now_ms),
             GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
             GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),

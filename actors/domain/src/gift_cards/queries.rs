@@ -1,15 +1,37 @@
-//! Reads an organiser's gift cards.
+//! Reads an organiser's gift cards, and whether an event sells them.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::book::Book;
 use super::{CardKey, Entry, EntryKind, Unit};
+use crate::exchange::queries::EventQuery;
 use crate::ids::{HoldId, OrderId, SaleId};
 use crate::organiser::{Organiser, Query};
 use crate::price::sum;
+use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::stored::Stored;
 
 const PAGE_SIZE: usize = 50;
+
+pub struct SellsGiftCards;
+
+impl Stored for SellsGiftCards {
+    fn put(&self, _: &mut Vec<u8>) {}
+
+    fn take(_: &mut &[u8]) -> Option<Self> {
+        Some(SellsGiftCards)
+    }
+}
+
+impl EventQuery for SellsGiftCards {
+    const NUMBER: u32 = 347;
+    type Output = bool;
+
+    fn run(&self, sale: &Sale, _: u64) -> Result<bool, Rejection> {
+        Ok(sale.sells_gift_cards())
+    }
+}
 
 /// Amounts are minor units.
 #[derive(Clone, Debug, PartialEq, Eq)]

@@ -50,8 +50,7 @@ export function ticketActions({ page, path, order, season }, ticket) {
     () => [mutedText(t("order.reissue.hint")), scope("all"), scope("linked")],
     (_, key) => send("POST", `${ticketPath}/reissue`, undefined, key),
   );
-  // A gift card is the only ticket whose code is its number. It has no holder.
-  if (ticket.code === ticket.typed_number) return [reissue];
+  if (ticket.is_gift_card) return [reissue];
   return [
     ticket.drawn &&
       order.tickets.length > 1 &&

@@ -8,6 +8,7 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::responses::Applied;
 use onsale_domain::command::Service;
+use onsale_domain::gift_cards::SellsGiftCards;
 use onsale_domain::ids::{IdempotencyKey, OrderId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::{DisclosureKind, Envelope, Origin};
@@ -160,6 +161,11 @@ impl Admin {
         let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
         let origin = findings.entries().find(|it| it.number == number).map(|it| it.kept.origin);
         if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
+            // A gift card from the counter is on paper, and may have been given away. Only `None` looks at its origin.
+            // A node of the previous release cannot answer this, and its cards get new codes.
+            let is_card = self.event_entry(event_id)?.starts_at_ms == 0
+                && self.event_query(event_id, SellsGiftCards).await.unwrap_or(false);
+            let keeps_codes = (keeps_codes || !is_card).then_some(keeps_codes);
             let commands = address_change(self, (event_id, order), mail, keeps_codes).await?;
             send_in_order(self, IdempotencyKey(0), commands).await?;
         }

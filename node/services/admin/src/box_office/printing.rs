@@ -3,7 +3,7 @@
 use onsale_api::operation::Answer;
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{PrintedOrder, PrintedTicket, Tariff, TariffType};
 use onsale_api::text::id_text;
 use onsale_domain::command::{Command, Service};
@@ -12,9 +12,11 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::DisclosureKind;
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_tickets::TicketId;
+use onsale_units::message;
 
 use crate::Admin;
 use crate::commands::retry_unless_gone;
+use crate::order_details::WholeOrder;
 use crate::type_erased::blocking;
 
 const GIFT_CARD_PRINTABLE_MS: u64 = 30 * 60 * 1_000;
@@ -70,10 +72,37 @@ impl Admin {
         order: OrderId,
         command: Command<'_>,
     ) -> Answer<PrintedOrder> {
-        let sold = self.whole_order(event_id, order).await?.order;
+        let stored = self.whole_order(event_id, order).await?;
+        if stored.tickets.iter().any(|it| it.gift_card_code.is_some()) {
+            self.check_card_change(event_id, &stored, &command).await?;
+        }
+        let sold = stored.order;
         self.command_as((sold.partner, sold.channel), event_id, key, command).await?;
         let printed = self.print_order(event_id, key, order).await;
         Ok(printed.map_err(retry_unless_gone(key))?)
+    }
+
+    /// A gift card has no holder, and can only get a new code. Somebody must be able to receive that.
+    async fn check_card_change(&self, event_id: u64, stored: &WholeOrder, command: &Command<'_>) -> Answer<()> {
+        if !matches!(command, Command::ReissueTicket { .. }) {
+            return Err(Problem::rejected(Rejection::NotForGiftCards).into());
+        }
+        // A missing address has the search tag 0.
+        let reason = if self.shows_gift_cards(stored) {
+            return Ok(());
+        } else if stored.contact.as_ref().is_none_or(|it| it.tags.mail == 0) {
+            message!("order.card_no_address")
+        } else if !self.message_channels(event_id).await?.has_email() {
+            message!("order.card_no_email")
+        } else {
+            return Ok(());
+        };
+        Err(Problem::new(Reason::Conflict, reason).permanent().into())
+    }
+
+    /// A gift card's code is money, so the counter shows it only just after selling it.
+    fn shows_gift_cards(&self, stored: &WholeOrder) -> bool {
+        self.now_ms() < stored.after_sale.till.first().map_or(0, |it| it.at_ms) + GIFT_CARD_PRINTABLE_MS
     }
 
     pub async fn print_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<PrintedOrder> {
@@ -86,9 +115,7 @@ impl Admin {
         let first = first.ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.leading_replica(event_id)?, key).await?;
-        // A gift card's code is money, so the counter shows it only just after selling it.
-        let sold_at_ms = stored.after_sale.till.first().map_or(0, |it| it.at_ms);
-        let shows_gift_cards = self.now_ms() < sold_at_ms + GIFT_CARD_PRINTABLE_MS;
+        let shows_gift_cards = self.shows_gift_cards(&stored);
         let print = move || {
             let tickets = stored.tickets.iter().map(|item| {
                 let gift_card = item.gift_card_code.clone().filter(|_| shows_gift_cards);
@@ -103,6 +130,7 @@ impl Admin {
                     holder: item.listed.holder.clone(),
                     drawn: code.as_deref().and_then(onsale_tickets::svg),
                     code,
+                    is_gift_card: item.gift_card_code.is_some(),
                 }
             });
             PrintedOrder {

@@ -116,6 +116,8 @@ pub struct PrintedTicket {
     pub code: Option<String>,
     /// The code as a QR code in SVG.
     pub drawn: Option<String>,
+    /// A gift card has no holder, and shows its code only for 30 minutes after a sale at the counter.
+    pub is_gift_card: bool,
 }
 
 /// The amount that returning tickets would refund.
