@@ -38,3 +38,28 @@ fn old_code_admits_to_the_new_seat_under_the_old_entry_rule() {
     let verdict = scan("north");
     assert_eq!((&verdict["passes"], &verdict["place"]), (&json!(true), &json!("Floor/1/9")));
 }
+
+/// Returns the path of a series' second date, which has moved from the hall `Main` to `Annex`, and the first hall.
+fn moved_date(node: &TestNode) -> (String, Value) {
+    let [main, annex] = [("Main", 2), ("Annex", 9)].map(|(name, rows)| {
+        let mut plan = sketch(&[&format!("name = 'Stalls'; rows = {rows}; seats = 4")]);
+        plan["name"] = name.into();
+        plan
+    });
+    let create = "/v1/events?name=Aida&venue=Opera&test_mode=true&time_zone=UTC&starts_at=2083-07-09T10:00:00Z";
+    let first = node.post(create, &main.to_string())["event_id"].take();
+    let added = node.post(&format!("/v1/events/{first}/series"), r#"{"every": "day", "count": 2}"#);
+    let path = format!("/v1/events/{}", added["performances"][1]["event_id"]);
+    let request = json!({ "plan": annex, "venue": "Park", "address": "Hill Road", "plan_version": 0 });
+    node.post(&format!("{path}/plan/moves"), &request.to_string());
+    (path, main)
+}
+
+#[test]
+fn added_date_keeps_its_hall_and_its_venue_together() {
+    let node = TestNode::start();
+    let (path, _) = moved_date(&node);
+    let added = node.post(&format!("{path}/series?inherit=true"), r#"{"every": "day", "count": 2}"#);
+    let new = node.get(&format!("/v1/events/{}", added["performances"][1]["event_id"]));
+    assert_eq!(json!([new["venue"], new["address"], new["seats"]["total"]]), json!(["Park", "Hill Road", 36]));
+}

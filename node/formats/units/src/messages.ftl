@@ -471,6 +471,7 @@ console-detail-sell-phone = phone: must be a phone number such as +44 7700 90012
 console-detail-sell-until = the time for collection must be in the future, and no later than { $time }
 console-detail-series-seat = the plan of this date has no seat { $seat }, or has several. Choose the seats on its own map
 console-detail-setup-codes = the copy counts the uses of promo codes separately, so each single-use code works once more
+console-detail-setup-hall = the new dates take place at { $venue }, like the date whose hall they copy
 console-detail-setup-opening = the sales window would have begun already, so the copy stays off sale until you open it
 console-detail-setup-queue = its waiting room will open it
 console-detail-setup-room = the waiting room was used in the test and has been removed. Enable it again if you need one

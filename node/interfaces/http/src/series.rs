@@ -63,7 +63,8 @@ pub fn routes(routes: &mut RouteTable) {
 
 #[derive(Deserialize, JsonSchema)]
 struct AddDatesQuery {
-    /// Gives the new dates the details of the series, even where the copied event overrides them.
+    /// Gives the new dates the details of the series, even where the copied event overrides them. A date in another
+    /// hall passes on its venue together with its plan.
     #[serde(default)]
     inherit: bool,
 }

@@ -209,7 +209,7 @@ async fn layout(admin: &Admin, event_id: u64) -> Answer<Bytes> {
     Ok(layout.map_err(|reason| Problem::failed(reason, 0))?)
 }
 
-async fn seat_names(admin: &Admin, event_id: u64) -> Answer<Arc<SeatMap>> {
+pub(crate) async fn seat_names(admin: &Admin, event_id: u64) -> Answer<Arc<SeatMap>> {
     let layout = layout(admin, event_id).await?;
     Ok(admin.seat_name_cache.map(&layout).map_err(internal)?)
 }

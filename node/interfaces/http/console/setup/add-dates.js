@@ -10,18 +10,26 @@ import { addDates, showNotes } from "./performances.js";
 
 /**
  * @param {Page} page
- * @param {Pick<Api["EventSummary"], "event_id" | "starts_at" | "time_zone" | "sale_opens_at">[]} performances
+ * @param {(Pick<Api["EventSummary"], "event_id" | "starts_at" | "time_zone" | "sale_opens_at"> &
+ *   {venue?: string})[]} performances
  * @param {string} [wording] See `dateFields`.
  */
 export function askForDates(page, performances, wording) {
   const zone = performances[0].time_zone || "UTC";
-  const known = performances.flatMap(({ event_id, starts_at }) => (starts_at ? [{ event_id, starts_at }] : []));
+  const known = performances.flatMap(({ starts_at, ...one }) => (starts_at ? [{ ...one, starts_at }] : []));
+  /** @param {{venue?: string}} one */
+  const datesAt = ({ venue }) => known.filter((other) => other.venue === venue).length;
+  const most = Math.max(...known.map(datesAt));
   const taken = known.map(({ starts_at }) => toLocalTime(starts_at, zone));
   const dates = dateFields(taken, wording);
   const originals = select(
     { name: "original", required: true },
-    known.map((one) => [one.event_id, time(one.starts_at, zone, "start")]),
-    known.at(-1)?.event_id,
+    known.map((one) => [
+      one.event_id,
+      [time(one.starts_at, zone, "start"), most < known.length && one.venue].filter(Boolean).join(" · "),
+    ]),
+    // The last date at the usual venue.
+    known.findLast((one) => datesAt(one) === most)?.event_id,
   );
   const fields = h(
     "div",

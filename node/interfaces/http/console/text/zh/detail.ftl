@@ -417,6 +417,7 @@ console-detail-sell-phone = 电话号码无效，请按 +86 138 0013 8000 的格
 console-detail-sell-until = 取票截止时间必须晚于现在，且不晚于 { $time }
 console-detail-series-seat = 该场次的座位图中没有座位 { $seat }，或有多个同名座位。请在该场次的座位图上选择座位
 console-detail-setup-codes = 副本单独统计优惠码的使用次数，因此每个一次性优惠码可再使用一次
+console-detail-setup-hall = 新场次与所复制的场次使用同一场地，因此在 { $venue } 举行。
 console-detail-setup-opening = 顺延后的开售时间已过，因此副本需手动开售
 console-detail-setup-queue = 设有等候室的场次将随等候室自动开售
 console-detail-setup-room = 等候室在测试中已被使用，现已移除。如有需要，请重新启用

@@ -30,9 +30,9 @@ use onsale_proto::log::v1::{PutListing, PutSeriesMember};
 use onsale_units::Message;
 use serde_json::value::RawValue;
 
-use crate::Admin;
 use crate::events::create::sale_id;
 use crate::refusals::{internal, map_change_failed};
+use crate::{Admin, seasons};
 
 const WEEK_MS: i64 = 7 * 86_400_000;
 
@@ -85,16 +85,36 @@ impl Admin {
         Ok(original)
     }
 
-    /// Gives a source the details of its series in place of its overrides.
+    /// Gives a source the details of its series in place of its overrides. A hall of its own keeps its venue.
     pub async fn drop_overrides(&self, source: &mut SourceEvent) -> Answer<()> {
         let entry = &mut source.summary.entry;
-        if entry.series_id.is_some() {
-            let details = SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
+        if let Some(series_id) = entry.series_id {
+            let mut details = SharedDetails::from_values(&self.series_details(entry.event_id).await?.values);
+            if entry.venue != details.venue && !self.fits_venue(entry.event_id, series_id, &details.venue).await? {
+                details.venue.clone_from(&entry.venue);
+                details.address = entry.address.clone().unwrap_or_default();
+                details.city = self.read_listing(entry.event_id)?.city;
+                source.warnings.push(onsale_units::message!("setup.hall", entry.venue));
+            }
             let access = source.listing.as_deref().and_then(DraftAccess::of);
             source.listing = Some(Arc::new(requests::listing(entry.event_id, details.to_listing(), access)?));
             (entry.name, entry.venue, entry.address) = (details.name, details.venue, Some(details.address));
         }
         Ok(())
+    }
+
+    /// Returns whether an event has the same hall as the last date of its series at a venue.
+    async fn fits_venue(&self, event_id: u64, series_id: u64, venue: &str) -> Answer<bool> {
+        let dates = self.dates_of(&self.event_entry(event_id)?.organiser, series_id);
+        let Some(other) = dates.into_iter().rfind(|id| self.event_entry(*id).is_ok_and(|it| it.venue == venue)) else {
+            return Ok(false);
+        };
+        let plans = [seasons::seat_names(self, event_id).await?, seasons::seat_names(self, other).await?];
+        let [own, usual] = plans.each_ref().map(|plan| {
+            let sections = plan.sections.iter().filter(|it| !it.retired);
+            (&plan.name, BTreeSet::from_iter(sections.map(|it| (&it.name, onsale_plan::revision::capacity(it)))))
+        });
+        Ok(own == usual)
     }
 
     /// Makes the source's single-use codes count across its series. Call this before adding dates.
