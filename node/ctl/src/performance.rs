@@ -21,6 +21,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
         sale_opens_at: details.sale_opens_at,
         sale_closes_at: details.sale_closes_at,
         season: details.season,
+        join_season: change.join_season.then_some(true),
         refund_until: change.refund_until,
         correction: change.correction,
     };

@@ -238,3 +238,19 @@ fn revision_cannot_retire_a_seat_that_is_kept_for_renewal() {
     assert_eq!(reply.status, 409, "{}", reply.text());
     assert!(reply.text().contains("season ticket renewals"));
 }
+
+#[test]
+fn season_of_another_ground_or_series_is_joined_only_on_request() {
+    let node = TestNode::start();
+    let [first, second, away, repeated] = ["Arena", "Arena", "Park", "Arena"].map(|venue| {
+        let path = format!("/v1/events/{}", node.add_event(OPERA));
+        node.call_ok("PATCH", &path, &json!({ "venue": venue, "starts_at": "2099-01-01T15:00:00Z" }).to_string());
+        path
+    });
+    node.post(&format!("{repeated}/series"), r#"{"every": "day", "count": 2}"#);
+    let join = |path: &str, choice: Option<bool>| {
+        node.call("PATCH", path, &json!({ "season": "2099", "join_season": choice }).to_string()).status
+    };
+    assert_eq!([join(&first, Some(false)), join(&second, Some(false)), join(&second, None)], [200, 409, 200]);
+    assert_eq!([join(&away, None), join(&repeated, None), join(&away, Some(true))], [409, 409, 200]);
+}

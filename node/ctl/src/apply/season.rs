@@ -65,7 +65,8 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
 /// Sets the name of the season that an event belongs to.
 pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<()> {
     let path = format!("/v1/events/{event}");
-    client.patch::<serde_json::Value>(&path, &json!({ "season": name })).map(drop)
+    // The file lists the season's events, which may be at several venues.
+    client.patch::<serde_json::Value>(&path, &json!({ "season": name, "join_season": true })).map(drop)
 }
 
 fn check(spec: &EventFile) -> anyhow::Result<()> {

@@ -328,6 +328,9 @@ pub struct Change {
     /// The new venue and address describe the same place, so do not notify buyers of them.
     #[arg(long)]
     pub correction: bool,
+    /// Join the season of --season even if its events have another series or venue.
+    #[arg(long)]
+    pub join_season: bool,
 }
 
 #[derive(ClapArgs, Debug)]

@@ -457,6 +457,7 @@ console-detail-season-plan = these seats differ in the seating plan of { $name }
 # $name is quoted.
 console-detail-season-renewing = the holders of { $name } can still renew. End those renewals first
 console-detail-season-size = a season ticket needs 2 to { $max } dates that have not started. Change the dates of the season
+console-detail-season-taken = another season is called { $name }. Choose a different name, or add this date to that season under Season tickets or with join_season
 # $name is quoted.
 console-detail-season-unknown = the organiser has no other season named { $name }. Test and real seasons cannot be mixed
 console-detail-seats-few = not enough matching seats ({ $count } available): request fewer

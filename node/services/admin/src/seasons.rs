@@ -11,11 +11,13 @@ use bytes::Bytes;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
+use onsale_cluster::map::SaleEntry;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::season::EVENTS_MAX;
 use onsale_domain::season::queries::{GetOverview, GetRenewal, Overview};
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::text::same_in_order;
 use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::Serialize;
@@ -166,6 +168,21 @@ pub async fn order(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Seaso
         });
     }
     Ok(SeasonOrder { parts, renewal })
+}
+
+/// Refuses to put an event into a season that only happens to have the wanted name. `joins` is the caller's choice.
+pub(crate) fn check_name(admin: &Admin, event: &SaleEntry, joins: Option<bool>) -> Answer<()> {
+    let map = admin.map();
+    let mut others = onsale_engine::season::events(&map, event, &event.details.season);
+    others.retain(|it| it.sale_id != event.sale_id);
+    let is_related = |other: &&SaleEntry| match map.series_of(event.sale_id) {
+        Some(series) => map.series_of(other.sale_id).unwrap_or(other.sale_id) == series,
+        None => event.venue.is_empty() || other.venue.is_empty() || same_in_order(&other.venue, &event.venue),
+    };
+    if others.is_empty() || joins.unwrap_or_else(|| others.iter().any(is_related)) {
+        return Ok(());
+    }
+    Err(conflict(message!("season.taken", event.details.season)))
 }
 
 fn date(admin: &Admin, event_id: u64) -> Answer<Date> {

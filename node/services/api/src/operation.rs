@@ -126,6 +126,8 @@ pub struct EventChange {
     pub refund_until: Option<(&'static str, String)>,
     /// Whether a new venue or address describes the same place.
     pub is_correction: bool,
+    /// Whether a new season may be one that has other events, if the request says so.
+    pub joins_season: Option<bool>,
 }
 
 /// The parameters of a new waiting room. The node generates the shuffle seed.

@@ -56,12 +56,13 @@ function chooseDates(page, season, events) {
     async (given) => {
       const name = given.name.trim();
       const chosen = candidates.filter(({ event_id }) => given[`date.${event_id}`]);
-      if (season.other_seasons.includes(name)) throw new Error(t("season.name.taken"));
       if (chosen.length === 1 || chosen.length > 64) throw new Error(t("season.size"));
-      for (const [at, one] of candidates.entries()) {
+      // The first date takes a new name, and the others join it.
+      for (const [at, one] of [...new Set([...chosen, ...candidates])].entries()) {
         const wanted = chosen.includes(one) ? name : "";
         if ((one.season ?? "") !== wanted) {
-          await send("PATCH", pathOf(one), { season: wanted }).catch(at ? rethrowPartial : null);
+          const join_season = at > 0 || name === season.name;
+          await send("PATCH", pathOf(one), { season: wanted, join_season }).catch(at ? rethrowPartial : null);
         }
       }
       await setOneCode(chosen, Boolean(given.one_code)).catch(rethrowPartial);

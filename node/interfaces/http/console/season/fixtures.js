@@ -71,9 +71,11 @@ export async function nameFixtures(event, season, fixtures, zone) {
     const time = Date.parse(toTimestamp(start, zone));
     const date = events.find((one) => one.series_id === series_id && Date.parse(one.starts_at ?? "") === time);
     if (!date) throw new Error(t("season.fixture.missing", { name }));
-    await send("PATCH", pathOf(date), { name, season });
+    await send("PATCH", pathOf(date), { name });
     dates.push(date);
   }
+  // The dates keep their names if another season has this one.
+  for (const date of dates) await send("PATCH", pathOf(date), { season });
   return dates;
 }
 

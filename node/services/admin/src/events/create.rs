@@ -50,6 +50,9 @@ impl Admin {
         if blueprint.entry_bytes > bytes_max {
             return Err(plan_too_large(blueprint.entry_bytes, bytes_max).into());
         }
+        if self.event_entry(sale_id).is_err() {
+            crate::seasons::check_name(self, &entry(sale_id, 0, &event), None)?;
+        }
         let entry = self.reserve(sale_id, &event).await?;
         let group = entry.group;
         let cluster = &self.parts.cluster;

@@ -116,6 +116,9 @@ impl Admin {
         }
         let old = self.event_entry(event_id)?;
         let mut new = self.updated_entry(&old, &change)?;
+        if new.details.season != old.details.season {
+            crate::seasons::check_name(self, &new, change.joins_season)?;
+        }
         if is_for_map {
             let entry = self.view(&new);
             // `false` says that this request does not set the time zone.

@@ -113,6 +113,10 @@ pub struct ChangeEvent {
     /// The name that the events of one season share. An empty string removes it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub season: Option<String>,
+    /// Whether `season` may be one that has other events. If omitted, it may if they include this event's series or,
+    /// for an event outside any series, its venue.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub join_season: Option<bool>,
     /// Until when buyers can get a full refund after a change of date or venue. Defaults to the new start.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub refund_until: Option<String>,
@@ -146,6 +150,7 @@ impl ChangeEvent {
             },
             refund_until: self.refund_until.map(|text| ("refund_until", text)),
             is_correction: self.correction,
+            joins_season: self.join_season,
         })
     }
 }

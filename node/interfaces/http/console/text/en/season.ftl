@@ -18,7 +18,6 @@ console-season-fixtures = Fixtures
 console-season-fixtures-hint = The event name above becomes the name of the season. You can add more matches later.
 console-season-included = Included
 console-season-name = Name of the season
-console-season-name-taken = Another season has this name. Choose a different one.
 console-season-offer = Offer a season ticket
 console-season-offer-hint = A season ticket has the same seat and one code for several dates.
 console-season-one_code = Use one code

@@ -404,6 +404,7 @@ console-detail-season-past = 本场次已开始或已停售，请从下一场次
 console-detail-season-plan = 这些座位在“{ $name }”的座位图中不一致，请另选座位，或将该场次移出赛季。
 console-detail-season-renewing = “{ $name }”的续订尚未结束，请先结束续订。
 console-detail-season-size = 套票需要 2 至 { $max } 个尚未开始的场次，请调整赛季场次。
+console-detail-season-taken = 已有名为 { $name } 的赛季。请更换名称，或在该赛季的季票页面（或通过 join_season）添加此场次。
 console-detail-season-unknown = 主办方没有名为“{ $name }”的其他赛季。测试赛季与正式赛季不能混用。
 console-detail-seats-few = 符合条件的座位仅剩 { $count } 个，请减少数量。
 console-detail-seats-gone = 符合条件的座位已售完。

@@ -18,7 +18,6 @@ console-season-fixtures = 赛程
 console-season-fixtures-hint = 上方的活动名称将作为赛季名称，之后还可添加场次。
 console-season-included = 包含
 console-season-name = 赛季名称
-console-season-name-taken = 此名称已被其他赛季使用，请更换。
 console-season-offer = 设置套票
 console-season-offer-hint = 套票在多个场次使用同一座位和同一个二维码。
 console-season-one_code = 使用通用二维码
