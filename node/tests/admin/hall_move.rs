@@ -63,3 +63,14 @@ fn added_date_keeps_its_hall_and_its_venue_together() {
     let new = node.get(&format!("/v1/events/{}", added["performances"][1]["event_id"]));
     assert_eq!(json!([new["venue"], new["address"], new["seats"]["total"]]), json!(["Park", "Hill Road", 36]));
 }
+
+#[test]
+fn moved_date_refuses_the_plan_of_the_hall_that_it_left() {
+    let node = TestNode::start();
+    let (path, mut plan) = moved_date(&node);
+    let revise =
+        |plan: &Value| node.call("POST", &format!("{path}/plan/revisions"), &json!({ "plan": plan }).to_string());
+    assert_eq!(revise(&plan).status, 409);
+    plan["name"] = node.get(&format!("{path}/products"))["hall"].take();
+    assert_eq!(revise(&plan).json()["applied"], true);
+}

@@ -126,3 +126,29 @@ test("a capacity rises and falls, but not below its orders", async (t) => {
   await inspect(page, "revision-refused");
   assert.equal(await total(id), 4);
 });
+
+test("a date in another hall is neither revised nor copied with the others", async (t) => {
+  const plan = await sketch("name = 'Stalls'; rows = 2; seats = 5");
+  const [id, page] = [await onSale("Lieder", { ...plan, name: "Salon" }), await tab(t)];
+  const { performances } = await call("POST", `/v1/events/${id}/series`, { every: "day", count: 4 });
+  const [inAnnex, away] = performances.slice(2).map(({ event_id }) => event_id);
+  await call("PATCH", `/v1/events/${id}/series/details`, { venue: "Opera" });
+  const annex = { ...(await sketch("name = 'Stalls'; rows = 9; seats = 9")), name: "Annex" };
+  await call("POST", `/v1/events/${inAnnex}/plan/moves`, { plan: annex, venue: "Opera", plan_version: 0 });
+  await call("POST", `/v1/events/${away}/plan/moves`, { plan: annex, venue: "Park", plan_version: 0 });
+
+  await go(page, `#/events/${id}`);
+  await page.getByRole("link", { name: "Edit seating plan" }).click();
+  await press(page.locator(".hall-list").last(), /^Stalls/);
+  await press(page, "Add a row at the back");
+  await page.getByLabel("Also change the other upcoming dates").check();
+  await press(page, "Review changes");
+  await press(page, "Apply to 2 events");
+  await page.getByText("2 events were changed").waitFor();
+  assert.deepEqual([await total(id), await total(inAnnex)], [15, 81]);
+
+  await go(page, `#/series/${id}`);
+  await press(page, "Add dates");
+  assert.notEqual(await page.locator("[name=original]").inputValue(), String(away));
+  await inspect(page, "revision-add-dates");
+});

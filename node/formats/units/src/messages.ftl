@@ -440,6 +440,7 @@ console-detail-revision-blocks = only new seats are blocked by the plan. Block o
 console-detail-revision-capacity = a capacity must be from 1 to 10,000,000. To sell no more tickets, stop selling the product
 console-detail-revision-conflicts = the change would take away sold or held places. Keep those places, exchange or refund the orders, or wait until the holds end. Orders and holds ({ $count }): { $orders }
 console-detail-revision-empty = an event must keep at least one place. To stop selling, close the sale or cancel the event
+console-detail-revision-hall = this date has moved to the hall { $hall }, but the plan is that of { $other }. Use a plan with the name of its hall, or move it again
 console-detail-revision-labels = tickets that were already printed or emailed for relabelled seats stay valid, but show the old labels. Resend them
 console-detail-revision-legs = { $section } must have the same seats as the other legs of its vehicle. Change the vehicle on the Products page
 console-detail-revision-outdated = the seating plan has just been changed. Reload the page and try again

@@ -29,6 +29,8 @@ use crate::time_zone::Zone;
 #[derive(Clone, Debug, Default, Serialize, JsonSchema)]
 pub struct ProductList {
     pub plan_version: u32,
+    /// The name of the event's plan, which is that of the hall that it was made from.
+    pub hall: String,
     /// Empty if the event has no price list.
     pub currency: String,
     pub decimals: u8,
@@ -189,6 +191,7 @@ pub fn list(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone) -> 
     let line = sale.inventory().line.as_ref();
     ProductList {
         plan_version: sale.plan_version(),
+        hall: map.name.clone(),
         currency: prices.map(|list| list.currency.clone()).unwrap_or_default(),
         decimals: prices.map_or(0, |list| list.decimals),
         types: Vec::from_iter(

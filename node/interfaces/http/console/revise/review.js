@@ -43,14 +43,19 @@ export async function comingEvents(series) {
 /** @param {Api["EventSummary"]} event */
 export const seriesChoice = (event) => (event.series_id ? check(t("revise.series"), "series", false) : null);
 
+/** @param {{event_id: number}} event */
+export const hallOf = async ({ event_id }) => (await get(`/v1/events/${event_id}/products`)).hall;
+
 /**
- * Returns an event, and on request the coming dates of its series at the same venue.
+ * Returns an event, and on request the coming dates of its series in the same hall.
  * @param {Api["EventSummary"]} event
  * @param {unknown} withSeries
  */
 export async function targetsOf(event, withSeries) {
   const dates = withSeries && event.series_id ? await comingEvents(event.series_id) : [];
-  return [event, ...dates.filter(({ event_id, venue }) => event_id !== event.event_id && venue === event.venue)];
+  const others = dates.filter(({ event_id, venue }) => event_id !== event.event_id && venue === event.venue);
+  const [own, ...halls] = others.length ? await Promise.all([event, ...others].map(hallOf)) : [];
+  return [event, ...others.filter((_, at) => halls[at] === own)];
 }
 
 /** @param {Target} event */

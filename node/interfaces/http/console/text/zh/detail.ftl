@@ -389,6 +389,7 @@ console-detail-revision-blocks = 座位图只会锁定新增座位。已有座�
 console-detail-revision-capacity = 容量必须在 1 至 10,000,000 之间。如不再售票，请停售该产品
 console-detail-revision-conflicts = 此更改会移除已售或暂留的座位。请保留这些座位、为订单换票或退款，或等待暂留结束。订单和暂留（{ $count }）：{ $orders }
 console-detail-revision-empty = 活动必须至少保留一个座位。如需停售，请结束销售或取消活动
+console-detail-revision-hall = 此场次已迁至场地 { $hall }，而该座位图属于 { $other }。请使用与其场地同名的座位图，或再次迁移。
 console-detail-revision-labels = 已打印或已发送的门票仍然有效，但显示的是旧座位号。请重新发送
 console-detail-revision-legs = { $section } 的座位必须与同一车辆的其他区间一致。请在产品页修改车辆
 console-detail-revision-outdated = 座位图刚刚被更改。请刷新页面后重试

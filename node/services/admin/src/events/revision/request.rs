@@ -10,6 +10,7 @@ use onsale_api::text::id_text;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_plan::Imported;
 use onsale_plan::revision::{Hints, Wanted};
+use onsale_units::text::same_in_order;
 use serde_json::value::RawValue;
 
 use super::Revision;
@@ -45,7 +46,14 @@ impl Admin {
         let plan_version = request.plan_version.or(Some(map.version));
         let plan = if request.capacities.is_empty() {
             let plan = self.wanted_plan(caller, event_id, request.plan, request.hall_id);
-            Wanted::Plan(plan.await?.into())
+            let plan = plan.await?;
+            // A change that is meant for a whole series or venue must not bring back the hall that a date has left.
+            let has_moved = self.read(&replica, |sale, _| sale.extensions().moved.last_request.is_some()).await?;
+            if has_moved && !same_in_order(&plan.seat_map.name, &map.name) {
+                let reason = onsale_units::message!("revision.hall", map.name, plan.seat_map.name);
+                return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+            }
+            Wanted::Plan(plan.into())
         } else {
             let capacities = request.capacities;
             let edit = move || {
