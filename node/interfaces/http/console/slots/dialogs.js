@@ -1,6 +1,6 @@
 // The dialogs that change an event's time slots.
 
-import { get, send } from "../api.js";
+import { get, send, withQuery } from "../api.js";
 import { formDialog, submit } from "../ask.js";
 import { mutedText } from "../dom.js";
 import { saveProducts } from "../products/save.js";
@@ -42,10 +42,12 @@ export function extend(page, product, today) {
 
 /**
  * @param {Page} page
- * @param {Api["UsualHours"]} product
+ * @param {Api["UsualHours"]} latest
  * @param {string} from
  */
-export function changeHours(page, product, from) {
+export async function changeHours(page, latest, from) {
+  const { hours } = await get(withQuery(`${page.path}/slots`, { day: from, calendar: true, period: true }));
+  const product = hours.find(({ id }) => id === latest.id) ?? latest;
   const { element, read } = hoursFields(product, from, product.last_day < from ? from : product.last_day);
   return editHours(page, product, "slots.change", () => ({
     element: [mutedText(t("slots.change.hint")), element],

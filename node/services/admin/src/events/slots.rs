@@ -22,6 +22,9 @@ pub struct SlotQuery {
     /// Whether to fill in `days` and `hours`.
     #[serde(default)]
     calendar: bool,
+    /// Whether `hours` describes the period around `day` that has the same weekly hours, instead of the last weeks.
+    #[serde(default)]
+    period: bool,
 }
 
 #[derive(Default, Serialize, JsonSchema)]
@@ -92,7 +95,7 @@ pub async fn list(admin: &Admin, caller: &Operator, event_id: u64, query: SlotQu
         if query.calendar {
             let [_, month, _] = calendar.split(day.first_of_month(), day.last_of_month());
             list.days.extend(calendar.days(month).into_iter().map(|(day, slots)| totals(sale, day, slots)));
-            list.hours = usual_hours(sale, &map);
+            list.hours = usual_hours(sale, &map, query.period.then_some(day));
         }
         list
     });

@@ -12,6 +12,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
 use onsale_domain::venue::SEATS_MAX;
+use onsale_plan::slots::most_frequent;
 use onsale_proto::channel::v1::Section;
 use onsale_units::message;
 use onsale_units::slot::{from_local_ms, to_local_ms};
@@ -39,9 +40,11 @@ pub(crate) struct OpeningHours {
     pub weekly: Vec<WeeklyHours>,
     /// The days of the period that get no slots.
     pub closed: Vec<String>,
-    /// Also removes the period's other future slots. This is refused if one of them has tickets.
+    /// Also removes the period's other future slots. This is refused if one of them has tickets. A weekday whose usual
+    /// hours stay the same keeps its exceptions, such as a late opening, except on the days in `closed`.
     pub replace: bool,
-    /// The places in each new slot. The default is the product's capacity.
+    /// The places in each new slot. The default is the product's capacity. With `replace`, one that differs from the
+    /// period's usual capacity applies to all its future slots.
     pub capacity: Option<u32>,
     /// How long before and after its start a ticket admits. Both apply to all slots of the event.
     pub early_minutes: Option<u16>,
@@ -98,7 +101,17 @@ pub(super) fn apply(
     }
     if !hours.from.is_empty() || !hours.until.is_empty() || !hours.weekly.is_empty() {
         let (first, last) = (read_day(&hours.from)?, read_day(&hours.until)?);
-        let wanted = hours.starts(first, last)?;
+        let mut wanted = hours.starts(first, last)?;
+        if hours.replace {
+            let period = existing.range(first.to_datetime(Time::MIN)..=last.to_datetime(Time::MAX));
+            hours.keep_exceptions(&mut wanted, (first, last), period.clone().map(|(start, _)| *start))?;
+            let usual = most_frequent(period.clone().map(|(_, at)| draft.map.sections[*at].capacity));
+            if let Some(capacity) = hours.capacity.filter(|it| Some(*it) != usual) {
+                for (_, at) in period.filter(|(start, _)| **start >= now) {
+                    draft.map.sections[*at].capacity = capacity;
+                }
+            }
+        }
         let every_ms = i64::from(hours.every_minutes) * MINUTE_MS;
         for start in wanted.iter().filter(|start| !existing.contains_key(*start)) {
             // A time that the clocks skip in spring has no slot, and one that they repeat in autumn has one.
@@ -141,8 +154,7 @@ impl OpeningHours {
         if !(5..=1_440).contains(&self.every_minutes) || self.weekly.len() > ROWS_MAX {
             return Err(Problem::bad_request(message!("slots.every", ROWS_MAX)));
         }
-        let closed = self.closed.iter().map(|day| read_day(day));
-        let closed = closed.collect::<Result<BTreeSet<Date>, Problem>>()?;
+        let closed = self.closed_days()?;
         let mut starts = BTreeSet::new();
         for row in &self.weekly {
             check_weekdays(&row.weekdays)?;
@@ -158,6 +170,33 @@ impl OpeningHours {
             }
         }
         Ok(starts)
+    }
+
+    /// Gives each day that has slots those slots again, unless it is closed or its weekday's usual hours change.
+    fn keep_exceptions(
+        &self,
+        wanted: &mut BTreeSet<DateTime>,
+        (first, last): (Date, Date),
+        existing: impl Iterator<Item = DateTime>,
+    ) -> Result<(), Problem> {
+        let [old, new] = [by_day(existing), by_day(wanted.iter().copied())];
+        let closed = self.closed_days()?;
+        let days = Vec::from_iter(first.series(1.day()).take_while(|day| *day <= last));
+        for number in 1..=7 {
+            let open = || days.iter().filter(|day| weekday(**day) == number && !closed.contains(*day));
+            let [before, after] = [&old, &new].map(|times| most_frequent(open().map(|day| times.get(day))));
+            for (day, times) in open().filter(|_| before == after).filter_map(|day| old.get_key_value(day)) {
+                for time in new.get(day).into_iter().flatten() {
+                    wanted.remove(&day.to_datetime(*time));
+                }
+                wanted.extend(times.iter().map(|time| day.to_datetime(*time)));
+            }
+        }
+        Ok(())
+    }
+
+    fn closed_days(&self) -> Result<BTreeSet<Date>, Problem> {
+        self.closed.iter().map(|day| read_day(day)).collect()
     }
 
     fn set_entry_times(&self, draft: &mut Draft) {
@@ -237,6 +276,15 @@ fn slots_of(sections: &[Section], product: &str) -> BTreeMap<DateTime, usize> {
         Some((from_local_ms(slot.local_start_ms), at))
     });
     own.collect()
+}
+
+/// Groups sorted starts by their day.
+fn by_day(starts: impl Iterator<Item = DateTime>) -> BTreeMap<Date, Vec<Time>> {
+    let mut days: BTreeMap<Date, Vec<Time>> = BTreeMap::new();
+    for start in starts {
+        days.entry(start.date()).or_default().push(start.time());
+    }
+    days
 }
 
 fn weekday(day: Date) -> i8 {

@@ -58,6 +58,33 @@ fn replaced_hours_keep_past_slots_and_other_days() {
 }
 
 #[test]
+fn closing_day_changes_no_other_day() {
+    let (mut draft, spring) = (draft(), ["03-02", "04-30", "", ""]);
+    let weekly = json!([{ "weekdays": [2, 3, 4, 5, 6, 7], "first": "10:00", "last": "11:00" }]);
+    open(&mut draft, spring, json!({ "weekly": weekly }));
+    open(&mut draft, ["03-29", "03-29", "10:00", "10:00"], json!({}));
+    open(&mut draft, ["04-01", "04-01", "19:00", "19:00"], json!({}));
+    let before = open(&mut draft, ["05-01", "08-31", "09:00", "12:00"], json!({}));
+    let day = |text| read_day(text).unwrap();
+    let period = |text| usual::period_around(day(text), slots_of(&draft.map.sections, "Entry").into_keys());
+    assert_eq!([period("2027-03-02").end, period("2027-06-01").start], [day("2027-05-01"); 2]);
+
+    let after = open(&mut draft, spring, json!({ "weekly": weekly, "closed": ["2027-04-14"], "replace": true }));
+    assert_eq!(after, before.replace("04-14 10:00, 04-14 11:00, ", ""));
+}
+
+#[test]
+fn replaced_hours_set_only_a_new_capacity() {
+    let (mut draft, period) = (draft(), ["03-02", "03-04", "10:00", "10:00"]);
+    open(&mut draft, period, json!({}));
+    draft.map.sections[0].capacity = 5;
+    for (capacity, expected) in [(20, [5, 20, 20]), (10, [10; 3])] {
+        open(&mut draft, period, json!({ "capacity": capacity, "replace": true }));
+        assert_eq!(Vec::from_iter(draft.map.sections.iter().map(|it| it.capacity)), expected);
+    }
+}
+
+#[test]
 fn added_weeks_keep_the_weekday_prices() {
     let mut draft = draft();
     let sunday = json!({ "weekday_prices": [{ "name": "Sunday", "weekdays": [7], "prices": { "adult": "14" } }] });

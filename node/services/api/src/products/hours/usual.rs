@@ -1,6 +1,7 @@
 //! Reads a product's usual opening hours from its last weeks of slots, so that a form can continue them.
 
 use std::collections::BTreeMap;
+use std::ops::Range;
 
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
@@ -11,7 +12,7 @@ use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::{MINUTE_MS, PERIOD_DAYS_MAX, WeekdayPrices, WeeklyHours, slots_of, weekday};
+use super::{MINUTE_MS, PERIOD_DAYS_MAX, WeekdayPrices, WeeklyHours, by_day, slots_of, weekday};
 
 /// Long enough for single closing days and late openings to be the exception.
 const RECENT_DAYS: usize = 56;
@@ -33,16 +34,24 @@ pub struct UsualHours {
 }
 
 /// Describes each timed product without numbered seats. This visits every section.
-pub fn usual_hours(sale: &Sale, map: &SeatMap) -> Vec<UsualHours> {
+///
+/// With a day, it describes only the period around it in which the weekly hours stay the same.
+pub fn usual_hours(sale: &Sale, map: &SeatMap, around: Option<Date>) -> Vec<UsualHours> {
     let products = onsale_plan::slots::products(map).into_iter();
     products
         .filter(|it| map.sections[usize::from(it.first)].rows.is_empty())
-        .filter_map(|it| describe(sale, map, it))
+        .filter_map(|it| describe(sale, map, it, around))
         .collect()
 }
 
-fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHours> {
-    let slots = slots_of(&map.sections, &product.name);
+fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct, around: Option<Date>) -> Option<UsualHours> {
+    let (mut slots, mut capacity) = (slots_of(&map.sections, &product.name), product.capacity);
+    if let Some(day) = around {
+        let period = period_around(day, slots.keys().copied());
+        slots.retain(|start, _| period.contains(&start.date()));
+        let coming = slots.range(day.to_datetime(Time::MIN)..);
+        capacity = most_frequent(coming.map(|(_, at)| map.sections[*at].capacity)).unwrap_or(capacity);
+    }
     let (slot, rule) = (sale.slot(product.first)?, sale.entry_rules(product.first).last()?);
     let (every_minutes, weekly) = weekly(slots.keys().copied())?;
     let mut weekdays: BTreeMap<u32, Vec<i8>> = BTreeMap::new();
@@ -72,7 +81,7 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHo
         id: product.first,
         name: product.name,
         last_day: last.to_string(),
-        capacity: product.capacity,
+        capacity,
         every_minutes,
         early_minutes: slot.starts_ms.saturating_sub(rule.from_ms) / MINUTE_MS as u64,
         valid_minutes: rule.until_ms.saturating_sub(slot.starts_ms) / MINUTE_MS as u64,
@@ -81,12 +90,33 @@ fn describe(sale: &Sale, map: &SeatMap, product: TimedProduct) -> Option<UsualHo
     })
 }
 
+/// Returns the days between the lasting changes of hours before and after `day`.
+pub(super) fn period_around(day: Date, starts: impl Iterator<Item = DateTime>) -> Range<Date> {
+    let days = by_day(starts);
+    let times = |day: Date, weeks: i32| days.get(&day.checked_add(weeks.weeks()).ok()?);
+    // An exception is not repeated a week later, and the week after it is like the one before.
+    let changes = days.keys().copied().filter(|day| {
+        let own = times(*day, 0);
+        own == times(*day, 1) && times(*day, -1).is_some() && own != times(*day, -1) && own != times(*day, -2)
+    });
+    let mut period = Date::MIN..Date::MAX;
+    for change in changes {
+        // One change shows on each weekday of its first week.
+        if change.duration_since(period.start).as_hours() < 7 * 24 {
+            continue;
+        }
+        if change > day {
+            period.end = change;
+            break;
+        }
+        period.start = change;
+    }
+    period
+}
+
 /// Returns the usual minutes between sorted starts, and the usual hours of each weekday.
 pub(super) fn weekly(starts: impl Iterator<Item = DateTime>) -> Option<(i64, Vec<WeeklyHours>)> {
-    let mut days: BTreeMap<Date, Vec<Time>> = BTreeMap::new();
-    for start in starts {
-        days.entry(start.date()).or_default().push(start.time());
-    }
+    let days = by_day(starts);
     let (first, last) = (*days.keys().next()?, *days.keys().next_back()?);
     let recent = last.series((-1).days()).take(RECENT_DAYS).take_while(|day| *day >= first);
     let recent = Vec::from_iter(recent.map(|day| (weekday(day), days.get(&day).map_or(&[][..], Vec::as_slice))));
