@@ -1,8 +1,10 @@
 //! Finds the guests and members whose name or email address was corrected since an earlier import. Both are part of
-//! their identity, so they would otherwise get their tickets twice.
+//! their identity, so they would otherwise get their tickets twice. The same goes for the seat of an order that has no
+//! number or barcode.
 
 use std::collections::{BTreeSet, HashMap};
 
+use onsale_api::privacy::Person;
 use onsale_domain::ids::OrderId;
 use onsale_domain::import::Item;
 use onsale_domain::order::OrderState;
@@ -23,23 +25,13 @@ pub(crate) fn check(
     changes: &Changes,
     report: &mut ImportReport,
 ) {
-    let (sale, event_id) = (&event.sale, event.performance.event_id);
+    let (is_repeat, people) = unlisted_people(event, reference, listed, changes);
+    let (event_id, unlisted) = (event.performance.event_id, people.len());
     let (mut by_email, mut by_name) = (HashMap::<_, Vec<_>>::new(), HashMap::<_, Vec<_>>::new());
-    let (mut is_repeat, mut unlisted) = (false, 0);
-    let imported = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it)).filter(|it| sale.is_imported(*it));
-    for order in imported.filter_map(|it| sale.order(it)) {
-        if listed.contains(&order.id) {
-            is_repeat = true;
-        } else if order.state == OrderState::Paid
-            && order.payment.as_bytes() == reference.as_bytes()
-            && let Some(contact) = sale.contact(order.id)
-            && let Ok(person) = changes.seller.master.decrypt_person(event_id, contact)
-        {
-            let (name, email) = (fold(&person.name), person.mail.to_lowercase());
-            by_email.entry(email.clone()).or_default().push(name.clone());
-            by_name.entry(name).or_default().push(email);
-            unlisted += 1;
-        }
+    for person in people {
+        let (name, email) = (fold(&person.name), person.mail.to_lowercase());
+        by_email.entry(email.clone()).or_default().push(name.clone());
+        by_name.entry(name).or_default().push(email);
     }
     if unlisted == 0 {
         return;
@@ -67,6 +59,58 @@ pub(crate) fn check(
     if is_repeat {
         report.notes.push(message!("import.unlisted", unlisted));
     }
+}
+
+/// Reports the new orders without a barcode whose buyer has an earlier one that is no longer `listed` in the file.
+pub(crate) fn check_seats(
+    event: &Event,
+    reference: &str,
+    listed: &BTreeSet<OrderId>,
+    changes: &Changes,
+    report: &mut ImportReport,
+) {
+    let planned = changes.by_event.get(&event.performance.event_id).into_iter().flatten();
+    let by_seat = Vec::from_iter(planned.filter(|it| {
+        matches!(&it.item, Item::Order { order }
+            if order.reference.as_bytes() == reference.as_bytes() && order.tickets.iter().all(|it| it.barcode == 0))
+    }));
+    if by_seat.is_empty() {
+        return;
+    }
+    let (is_repeat, people) = unlisted_people(event, reference, listed, changes);
+    let names = BTreeSet::from_iter(people.iter().map(|it| fold(&it.name)).filter(|name| !name.is_empty()));
+    let moved = by_seat.iter().filter(|it| it.person.as_ref().is_some_and(|it| names.contains(&fold(&it.name))));
+    let rows = Vec::from_iter(moved.map(|it| it.row));
+    if is_repeat {
+        for row in rows {
+            report.add_row_error(row, ("seat", message!("import.differs")));
+        }
+    } else {
+        report.note_rows("import.similar", &rows);
+    }
+}
+
+/// Returns whether the file lists any earlier order, and the buyers of the paid ones that it does not list.
+fn unlisted_people(
+    event: &Event,
+    reference: &str,
+    listed: &BTreeSet<OrderId>,
+    changes: &Changes,
+) -> (bool, Vec<Person>) {
+    let (sale, mut is_repeat, mut people) = (&event.sale, false, Vec::new());
+    let imported = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it)).filter(|it| sale.is_imported(*it));
+    for order in imported.filter_map(|it| sale.order(it)) {
+        if listed.contains(&order.id) {
+            is_repeat = true;
+        } else if order.state == OrderState::Paid
+            && order.payment.as_bytes() == reference.as_bytes()
+            && let Some(contact) = sale.contact(order.id)
+            && let Ok(person) = changes.seller.master.decrypt_person(event.performance.event_id, contact)
+        {
+            people.push(person);
+        }
+    }
+    (is_repeat, people)
 }
 
 /// Returns whether at least two fifths of the shorter text's pairs of letters are in the other, ignoring an email's domain.

@@ -32,6 +32,8 @@ use crate::seats::{SeatIndex, Selection};
 pub(crate) const BARCODE_MIN: usize = 4;
 /// The payment reference of guests' orders.
 const GUEST_LIST: &str = "guest list";
+/// The payment reference of other orders that have no number.
+const NO_NUMBER: &str = "import";
 
 struct Reader<'a> {
     kind: ImportKind,
@@ -247,7 +249,7 @@ impl<'a> Reader<'a> {
         };
         let reference = match reference {
             _ if is_guest => GUEST_LIST,
-            "" => "import",
+            "" => NO_NUMBER,
             number => number,
         };
         self.add_draft(Draft {
@@ -372,8 +374,12 @@ impl<'a> Reader<'a> {
             }
         }
         report.note_rows("import.similar", &similar);
-        for (event, _) in self.events.values().filter(|_| self.kind == ImportKind::Guests) {
-            crate::corrections::check(event, GUEST_LIST, &listed, changes, report);
+        for (event, _) in self.events.values() {
+            if self.kind == ImportKind::Guests {
+                crate::corrections::check(event, GUEST_LIST, &listed, changes, report);
+            } else {
+                crate::corrections::check_seats(event, NO_NUMBER, &listed, changes, report);
+            }
         }
         if let Some(currency) = self.currency {
             (report.value, report.currency) = (currency.format_amount(value), currency.code);
@@ -400,6 +406,17 @@ impl<'a> Reader<'a> {
                 .imported_ticket(ticket.imported.barcode)
                 .and_then(|number| sale.ticket(number).ok())
                 .is_some_and(|earlier| earlier.place != seat)
+    }
+
+    /// Returns a row that lists a seat in place of one that the order has. A refunded seat alone is no change.
+    fn row_with_other_seat(&self, id: OrderId, event_id: u64, tickets: &[Ticket]) -> Option<u32> {
+        let (event, index) = &self.events[&event_id];
+        let own = event.sale.tickets(id).unwrap_or_default().into_iter().map(|it| it.place);
+        let own = BTreeSet::from_iter(own.filter(|it| !index.is_standing(it.section)).map(Place::Named));
+        let is_dropped = own.iter().any(|seat| tickets.iter().all(|it| it.place != *seat));
+        let is_new =
+            |place| matches!(place, Place::Named(seat) if !index.is_standing(seat.section) && !own.contains(&place));
+        tickets.iter().find(|it| is_dropped && is_new(it.place)).map(|it| it.row)
     }
 
     /// Returns whether an earlier import created the order in all of its events. Fails with the first row that
@@ -432,6 +449,9 @@ impl<'a> Reader<'a> {
                     None if exists => return Err(differs(ticket.row)),
                     _ => {}
                 }
+            }
+            if let Some(row) = self.row_with_other_seat(id, *event_id, tickets) {
+                return Err(differs(row));
             }
             if exists && (sale.issued_ticket_count(id) as usize) < tickets.len() {
                 return Err(differs(draft.row));

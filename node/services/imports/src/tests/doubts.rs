@@ -133,3 +133,17 @@ async fn corrected_guest_gets_no_second_set_of_tickets() {
         assert_eq!(theatre.preview(kind("guests"), &file).0.error_count, errors, "{file}");
     }
 }
+
+#[tokio::test]
+async fn changed_seat_is_an_error_without_a_barcode_too() {
+    for (name, first) in [
+        ("orders", "Order,Seat,Name\nK7,B1,Ada\nK8,B2,Bo\n"),
+        ("orders", "Seat,Name\nB1,Ada\nB2,Bo\n"),
+        ("guests", "Seat,Name\nB1,Ada\nB2,Bo\n"),
+    ] {
+        let theatre = Theatre::new();
+        theatre.import(kind(name), first).await.unwrap();
+        let errors = |file: &str| theatre.preview(kind(name), file).0.error_count;
+        assert_eq!([errors(first), errors(&first.replace("B1", "A1"))], [0, 1], "{first}");
+    }
+}
