@@ -153,6 +153,7 @@ features! {
     5 SeasonReturns "A season ticket can be returned for less than its price, under the refund tiers of each date.";
     5 PlatformIbans "An IBAN that an operator has named as the platform's is that in later events too.";
     5 CheaperPlaces "A ticket that moves to a cheaper category in another hall gets the difference back.";
+    5 ImportMappings "Undoing an import forgets the saved mapping of its columns.";
 }
 
 impl Feature {

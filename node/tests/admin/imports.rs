@@ -175,3 +175,15 @@ fn cluster_ends_the_import_of_a_node_that_died() {
     until("the import is repeated", || (import(&local).send_to(survivor).status == 200).then_some(()));
     until("each guest has one seat", || held_and_sold(&local).filter(|seats| *seats == (0, GUESTS)));
 }
+
+#[test]
+fn undone_import_forgets_its_mapping() {
+    let path = format!("/v1/events/{}/imports", priced_event("Mapped"));
+    let file = "Name,Whatever\nAda,2\n";
+    let is_saved = || send_ok(post(&format!("{path}/check?kind=guests"), file))["mapping"]["is_saved"].take();
+    let mapping = "%7B%22columns%22:%7B%222%22:%22quantity%22%7D%7D";
+    let id = send_ok(post(&format!("{path}?kind=guests&mapping={mapping}"), file))["import_id"].take();
+    assert_eq!(is_saved(), true);
+    send_ok(post(&format!("{path}/{}/undo", id.as_str().unwrap()), ""));
+    assert_eq!(is_saved(), false);
+}

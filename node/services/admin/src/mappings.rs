@@ -2,12 +2,28 @@
 
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
+use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::mappings::ListMappings;
 use onsale_sheets::mapping::{BYTES_MAX, Mapping, Mappings};
+use serde::{Deserialize, Serialize};
 
 use crate::Admin;
+use crate::refusals::internal;
+
+/// A saved mapping, with the last import that used it.
+#[derive(Serialize, Deserialize)]
+struct ImportMapping {
+    import_id: String,
+    mapping: Mapping,
+}
+
+impl ImportMapping {
+    fn read(json: &str) -> Option<ImportMapping> {
+        serde_json::from_str(json).ok()
+    }
+}
 
 impl Admin {
     /// Returns the saved mappings, and the one that a request gives as JSON.
@@ -17,7 +33,10 @@ impl Admin {
             mappings.given = Mapping::from_json(json).map_err(Problem::bad_request)?;
         }
         let saved = self.query_organiser(organiser, &ListMappings).await?;
-        let parse = |(layout, json): &(String, String)| Some((layout.clone(), Mapping::from_json(json).ok()?));
+        let parse = |(layout, json): &(String, String)| {
+            let mapping = ImportMapping::read(json).map(|it| it.mapping).or_else(|| Mapping::from_json(json).ok());
+            Some((layout.clone(), mapping.filter(|it| !it.is_empty())?))
+        };
         mappings.saved = saved.iter().filter_map(parse).collect();
         Ok(mappings)
     }
@@ -30,6 +49,37 @@ impl Admin {
         // A mapping that has outgrown the limit stays as it was, so the next file asks its questions again.
         if !is_unchanged && mapping.len() <= BYTES_MAX {
             let command = Service::SaveMapping { layout, mapping };
+            self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
+        }
+        Ok(())
+    }
+
+    /// Records that an import has used a layout's mapping, so that undoing it can forget the mapping.
+    pub(crate) async fn note_mapping_use(
+        &self,
+        organiser: &str,
+        mappings: &Mappings,
+        layout: &str,
+        import_id: &str,
+    ) -> Answer<()> {
+        let mapping = mappings.for_layout(layout);
+        if Feature::ImportMappings.is_active_at(self.map().log_level())
+            && !mapping.is_empty()
+            && mapping.to_json().len() <= BYTES_MAX
+        {
+            let mapping = serde_json::to_string(&ImportMapping { import_id: import_id.to_owned(), mapping });
+            let command = Service::SaveMapping { layout: layout.to_owned(), mapping: mapping.map_err(internal)? };
+            self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
+        }
+        Ok(())
+    }
+
+    /// Forgets the mapping that an import was the last to use, because it may be the reason for undoing the import.
+    pub(crate) async fn forget_mapping(&self, organiser: &str, import_id: &str) -> Answer<()> {
+        let saved = self.query_organiser(organiser, &ListMappings).await?;
+        let is_used = |json: &str| ImportMapping::read(json).is_some_and(|it| it.import_id == import_id);
+        if let Some((layout, _)) = saved.iter().find(|(_, json)| is_used(json)) {
+            let command = Service::SaveMapping { layout: layout.clone(), mapping: Mapping::default().to_json() };
             self.run_for_organiser(organiser, IdempotencyKey(0), command).await?;
         }
         Ok(())

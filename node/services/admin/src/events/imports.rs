@@ -100,6 +100,7 @@ impl Admin {
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
                 report.import_id = Some(self.commit_import(changes).await?);
+                self.note_import_mapping(&organiser, &mappings, &report).await;
                 if as_gift_cards {
                     self.await_delivery(event_id).await;
                 }
@@ -137,6 +138,7 @@ impl Admin {
             if import.has_orders() {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
                 import.report.import_id = Some(self.commit_import(import.changes).await?);
+                self.note_import_mapping(&organiser, &mappings, &import.report).await;
             }
         }
         Ok(import.report)
@@ -148,6 +150,15 @@ impl Admin {
             return Ok(());
         }
         self.save_mapping(organiser, mappings, &report.mapping.layout).await
+    }
+
+    /// The import is complete, so a failure here must not fail the request.
+    async fn note_import_mapping(&self, organiser: &str, mappings: &Mappings, report: &ImportReport) {
+        if let Some(id) = report.import_id.as_deref().filter(|_| report.header_row > 0)
+            && self.note_mapping_use(organiser, mappings, &report.mapping.layout, id).await.is_err()
+        {
+            tracing::warn!("cannot record which mapping an import has used");
+        }
     }
 
     /// Marks the codes that are gift cards, or vouchers of another event in which they can be spent.

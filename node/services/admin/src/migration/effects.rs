@@ -52,6 +52,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         EmptyConditions => when(|sale, _| {
             is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())
         }),
+        ImportMappings => vec![],
 
         PracticeTransfers => when(|sale, _| {
             let providers = sale.ledger().providers();

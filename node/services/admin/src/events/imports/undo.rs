@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::text::id_text;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::import::Record;
@@ -64,6 +65,7 @@ impl Admin {
         if record.card_issuer.is_some() {
             self.await_delivery(event_id).await;
         }
+        self.forget_mapping(&organiser, &id_text(id)).await.map_err(|_| Problem::unknown_outcome())?;
         let undone = self.import_record(event_id, id).await?;
         let is_plan = self.query(event_id, |sale, _| sale.membership_plan().is_some()).await?;
         Ok(PastImport::new(&undone, is_plan))
