@@ -56,6 +56,9 @@ test("a festival is set up in 40 clicks, admits its first buyer, and changes whi
   await dialog.getByLabel("3-day pass").check();
   await inspect(page, "festival-add-on");
   await save();
+  // The draft brings back the add-on.
+  await page.reload();
+  await page.getByText("Camping", { exact: true }).waitFor();
   await inspect(page, "festival-new");
   await press(page, "Create event");
   await press(page, /^Start test sales/);

@@ -49,6 +49,9 @@ test("a year of slots is set up in 40 clicks, admits a walk-up visitor, and chan
   const rate = page.locator(".slot-row").last();
   for (const name of ["Sat", "Sun", weekday(1)]) await rate.getByRole("checkbox", { name }).click();
   await type(rate, { Adult: "21" });
+  // The draft brings back unticked days and added rows.
+  await page.reload();
+  await page.getByRole("button", { name: "Create event" }).waitFor();
   await inspect(page, "museum-new");
   await press(page, "Create event");
   await press(page, /^Start test sales/);

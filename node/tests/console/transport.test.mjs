@@ -50,6 +50,9 @@ test("a coach line is set up in 40 clicks, admits a through ticket, and gets a l
   await type(page, { "Leeds – York": "10", "York – Whitby": "15", "Leeds – Whitby": "18", "Child pays": "50" });
   await type(page, { "Vehicle 1": "Coach", Passengers: "18" });
   await page.getByLabel("Seat numbers").selectOption("4");
+  // The draft brings back the stops, fares and vehicles.
+  await page.reload();
+  await page.getByLabel("Seat numbers").waitFor();
   await inspect(page, "transport-new");
   await press(page, /^Create/);
   await press(page, /^Start test sales/);

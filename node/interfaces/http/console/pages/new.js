@@ -122,7 +122,10 @@ export async function open(page) {
   });
 
   function keepDraft() {
-    sessionStorage.setItem(DRAFT, JSON.stringify(values(element)));
+    // A form's values lack its unticked boxes.
+    const boxes = /** @type {NodeListOf<HTMLInputElement>} */ (element.querySelectorAll("[type=checkbox][name]"));
+    const unticked = Object.fromEntries([...boxes].map(({ name }) => [name, ""]));
+    sessionStorage.setItem(DRAFT, JSON.stringify({ ...unticked, ...values(element), ...sold.draft?.() }));
     if (!session.organiser) rememberOrganiser(values(element).organiser);
   }
   const drawHallLink = h(
@@ -216,10 +219,16 @@ export async function open(page) {
   const sells = radioCards("sells", [["performances", "stage"], ...Object.entries(KINDS)], "performances");
   const kindFields = h("div", { class: "form" }, when);
   const next = mutedText();
+  const draft = {
+    ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),
+    ...(params.hall && { hall: params.hall, seating: "hall" }),
+  };
   /** @type {Record<string, KindForm>} */
   const kinds = { performances: PERFORMANCES };
   await Promise.all(
-    Object.keys(KINDS).map(async (name) => (kinds[name] = await (await loadKind(name)).newEvent(page))),
+    Object.keys(KINDS).map(async (name) => {
+      kinds[name] = await (await loadKind(name)).newEvent(page, draft.sells === name ? draft : undefined);
+    }),
   );
   let sold = PERFORMANCES;
 
@@ -297,10 +306,6 @@ export async function open(page) {
     fill(submitButton, t("new.create", { count: (sold === PERFORMANCES && dates.count()) || 1 }));
     fill(next, t(money.hidden ? "new.next" : "new.next.priced"));
   }
-  const draft = {
-    ...JSON.parse(sessionStorage.getItem(DRAFT) ?? "{}"),
-    ...(params.hall && { hall: params.hall, seating: "hall" }),
-  };
   if (params.hall && !kinds[draft.sells]?.uses?.includes("seating")) delete draft.sells;
   // The first round restores the kind, and the second its fields.
   restore(element, { sells: draft.sells });
@@ -310,6 +315,8 @@ export async function open(page) {
     update();
     keepDraft();
   });
+  // Some lists read their fields only when the choice is complete.
+  element.addEventListener("change", keepDraft);
   dates.update();
   update();
   await showHall();

@@ -5,13 +5,12 @@ import { h, input, link } from "../dom.js";
 import { fixtureFields, nameFixtures, readFixtures, setOneCode } from "../season/fixtures.js";
 import { t } from "../text.js";
 
-/** @returns {import("./kinds.js").KindForm} */
-export const newEvent = () => ({
+/** @type {import("./kinds.js").Kind["newEvent"]} */
+export const newEvent = (_, draft = {}) => ({
   uses: ["seating"],
   element: panel(
     { title: t("season.fixtures"), icon: "calendar", hint: t("season.fixtures.hint") },
-    // New event fills in a saved draft, which needs all of its rows.
-    fixtureFields(2, sessionStorage.getItem("onsale-new-event")?.match(/"fixture\.\d+":/g)?.length),
+    fixtureFields(2, Object.keys(draft).filter((name) => name.startsWith("fixture.")).length),
     h(
       "div",
       { class: "halves" },

@@ -55,8 +55,8 @@ function tickets(form) {
   return count > 1 && isPriced(pass) ? [pass, ...days] : days;
 }
 
-/** @returns {import("./kinds.js").KindForm} */
-export function newEvent() {
+/** @type {import("./kinds.js").Kind["newEvent"]} */
+export function newEvent(_, draft) {
   /** @type {Product[]} */
   let extras = [];
   const list = h("ul", { class: "rows" });
@@ -77,6 +77,7 @@ export function newEvent() {
       ),
     );
     fill(list, rows);
+    if (list.isConnected) list.dispatchEvent(new Event("input", { bubbles: true }));
   }
 
   /** @param {Product} product */
@@ -127,9 +128,13 @@ export function newEvent() {
     ),
   );
 
+  setExtras(JSON.parse(draft?.extras ?? "[]"));
+  passPrices.hidden = Boolean(draft && dayCount(draft) === 1);
+
   return {
     element,
     uses: ["currency"],
+    draft: () => ({ extras: JSON.stringify(extras) }),
     describe(form) {
       const count = dayCount(form);
       if (!(count >= 1 && count <= DAYS_MAX)) throw new Error(t("festival.days.invalid", { count: DAYS_MAX }));

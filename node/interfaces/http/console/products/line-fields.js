@@ -55,6 +55,7 @@ function rows(items, { kind, min, create, onchange }, fields) {
     items.splice(at, added.length ? 0 : 1, ...added);
     show();
     element.children[Math.min(at, items.length - 1)].querySelector("input")?.focus();
+    element.dispatchEvent(new Event("input", { bubbles: true }));
   }
   function show() {
     const lines = items.map((item, at) =>
@@ -200,4 +201,28 @@ export function lineEdit({ stops, vehicles, passengers }) {
       percent: setsPercent(vehicle) ? Number(vehicle.percent) : undefined,
     })),
   };
+}
+
+/**
+ * Returns a line as text, in which each stop has its fares by the position of the other stop.
+ * @param {Line} line
+ */
+export const lineDraft = ({ stops, ...others }) =>
+  JSON.stringify({
+    ...others,
+    stops: stops.map((stop) => ({ ...stop, fares: stops.map((to) => stop.fares.get(to)) })),
+  });
+
+/**
+ * @param {string} text
+ * @returns {Line}
+ */
+export function lineFromDraft(text) {
+  /** @type {Omit<Line, "stops"> & {stops: {name: string, time: string, fares: (string | null)[]}[]}} */
+  const saved = JSON.parse(text);
+  const stops = saved.stops.map(({ name, time }) => newStop(name, time));
+  for (const [from, { fares }] of saved.stops.entries()) {
+    for (const [to, fare] of fares.entries()) if (fare) stops[from].fares.set(stops[to], fare);
+  }
+  return { ...saved, stops };
 }

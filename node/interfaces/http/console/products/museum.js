@@ -16,9 +16,10 @@ import { saveProducts } from "./save.js";
  * @param {string} name
  * @param {Parameters<typeof priceFields>[0]} types
  * @param {ReturnType<typeof hoursFields>} hours
+ * @param {Record<string, string>} [draft]
  */
-function productFields(name, types, hours) {
-  const rates = weekdayPriceFields(types, []);
+function productFields(name, types, hours, draft) {
+  const rates = weekdayPriceFields(types, [], undefined, draft);
   return {
     hours: [input(t("slots.product"), "slots.product", { required: true, maxlength: 100, value: name }), hours.element],
     prices: [priceFields(types), rates.element],
@@ -35,12 +36,14 @@ function productFields(name, types, hours) {
   };
 }
 
-export function newEvent() {
+/** @type {import("./kinds.js").Kind["newEvent"]} */
+export function newEvent(_, draft) {
   const [types, today] = [defaultTypes(), toLocalTime(now(), browserZone).slice(0, 10)];
   const fields = productFields(
     t("slots.product.default"),
     types,
-    hoursFields(DEFAULT_HOURS, today, addDays(today, -1, 3)),
+    hoursFields(DEFAULT_HOURS, today, addDays(today, -1, 3), draft),
+    draft,
   );
   return {
     uses: ["currency"],

@@ -11,7 +11,7 @@ import { dateFields } from "../setup/date-fields.js";
 import { table } from "../table.js";
 import { decimal, plainAmount, t, toLocalTime, toTimestamp } from "../text.js";
 import { defaultTypes, typeName } from "./fields.js";
-import { lineEdit, lineFields, newStop, newVehicle } from "./line-fields.js";
+import { lineDraft, lineEdit, lineFields, lineFromDraft, newStop, newVehicle } from "./line-fields.js";
 
 const DAY_MINUTES = 24 * 60;
 /** How long a departure lasts beyond its timetable, to allow for delays. */
@@ -26,17 +26,23 @@ function minutesOf(clock) {
 /** @param {number} minutes */
 const clockOf = (minutes) => new Date(minutes * 60000).toISOString().slice(11, 16);
 
-/** @returns {import("./kinds.js").KindForm} */
-export function newEvent() {
+/** @type {import("./kinds.js").Kind["newEvent"]} */
+export function newEvent(_, draft) {
   const [first, ...others] = defaultTypes();
-  const passengers = others.map((type) => ({ id: type.id, name: typeName(type), percent: "" }));
-  const line = { stops: [newStop(), newStop()], vehicles: [newVehicle()], passengers };
+  const line = draft?.line
+    ? lineFromDraft(draft.line)
+    : {
+        stops: [newStop(), newStop()],
+        vehicles: [newVehicle()],
+        passengers: others.map((type) => ({ id: type.id, name: typeName(type), percent: "" })),
+      };
   const fields = lineFields(line);
   const dates = dateFields([], "line");
   // The page may have restored a draft into the fields.
   addEventListener("opened", () => dates.update(), { once: true });
   return {
     uses: ["currency"],
+    draft: () => ({ line: lineDraft(line) }),
     starts: ({ zone }) => dates.checked(zone),
     element: [
       panel({ title: t("line.departures"), icon: "calendar" }, dates.element),
@@ -53,7 +59,7 @@ export function newEvent() {
       const minutes = legs.reduce((sum, leg) => sum + leg, times.length ? DELAY_MINUTES : DAY_MINUTES);
       return {
         line: edit,
-        types: [first, ...others.filter((_, at) => passengers[at].percent)],
+        types: [first, ...others.filter((_, at) => line.passengers[at].percent)],
         ends_at: new Date(Date.parse(toTimestamp(start, zone)) + minutes * 60000).toISOString(),
       };
     },

@@ -30,31 +30,42 @@ const pair = (...children) => h("div", { class: "pair" }, children);
  * @param {Row[]} rows
  * @param {(form: Form) => Row} blank
  * @param {(prefix: string, row: Row) => Child} fields
+ * @param {Form} [draft] Its rows replace `rows`, and are left for the caller to fill in.
  */
-function rowList(kind, rows, blank, fields) {
+function rowList(kind, rows, blank, fields, draft) {
   const list = h("div", { class: "stack" });
   /** @type {Set<string>} */
   const prefixes = new Set();
   let count = 0;
+  const changed = () => list.dispatchEvent(new Event("input", { bubbles: true }));
   /** @param {Row} row */
-  function add(row) {
-    const prefix = `${kind}.${count++}.`;
+  function add(row, number = count) {
+    const prefix = `${kind}.${number}.`;
+    count = Math.max(count, number + 1);
     const remove = iconButton("trash", t("slots.row.remove"), () => {
       prefixes.delete(prefix);
       element.remove();
       more.focus();
+      changed();
     });
     const element = h("div", { class: "slot-row" }, h("div", { class: "stack grow" }, fields(prefix, row)), remove);
     prefixes.add(prefix);
     return list.appendChild(element);
   }
   /** @type {HTMLButtonElement} */
-  const more = button([icon("plus"), t(`slots.${kind}.add`)], () =>
+  const more = button([icon("plus"), t(`slots.${kind}.add`)], () => {
     add(blank(more.form ? values(more.form) : {}))
       .querySelector("input")
-      ?.focus(),
-  );
-  rows.forEach(add);
+      ?.focus();
+    changed();
+  });
+  if (draft) {
+    const names = Object.keys(draft).filter((name) => name.startsWith(`${kind}.`));
+    const numbers = new Set(names.map((name) => Number(name.split(".")[1])));
+    for (const number of [...numbers].sort((a, b) => a - b)) add(blank(draft), number);
+  } else {
+    for (const row of rows) add(row);
+  }
   return { element: [list, bar(more)], prefixes };
 }
 
@@ -117,13 +128,15 @@ const dayField = (label, name, value = "", required = true) =>
  * @param {Hours} usual
  * @param {string} from
  * @param {string} until
+ * @param {Form} [draft]
  */
-export function hoursFields(usual, from, until) {
+export function hoursFields(usual, from, until, draft) {
   const weekly = rowList(
     "weekly",
     usual.weekly,
     () => ({ weekdays: [], first: "18:00", last: "20:00" }),
     (prefix, row) => [weekdayFields(prefix, row.weekdays), timeFields(prefix, row)],
+    draft,
   );
   /** @type {string[][]} The first and the last of each run of closing days. */
   const runs = [];
@@ -141,6 +154,7 @@ export function hoursFields(usual, from, until) {
         dayField("slots.closed.from", `${prefix}from`, first),
         dayField("slots.closed.until", `${prefix}until`, last, false),
       ),
+    draft,
   );
   return {
     element: [
@@ -180,13 +194,15 @@ export function hoursFields(usual, from, until) {
  * @param {Parameters<typeof priceFields>[0]} types
  * @param {Api["WeekdayPrices"][]} saved
  * @param {Form} [usual] The prices of the other days, unless they are in the same form.
+ * @param {Form} [draft]
  */
-export function weekdayPriceFields(types, saved, usual) {
+export function weekdayPriceFields(types, saved, usual, draft) {
   const rows = rowList(
     "rates",
     saved,
     (form) => ({ name: "", weekdays: [6, 7], prices: usual ?? readPrices(form, types) }),
     (prefix, row) => [weekdayFields(prefix, row.weekdays), priceFields(types, row.prices, prefix)],
+    draft,
   );
   return {
     element: rows.element,
