@@ -28,6 +28,7 @@ pub fn renewal(node: &TestNode) -> pb::GetRenewalRequest {
     let [old, event_id] = [(); 2].map(|()| node.add_event(OPERA));
     let [name, _] = [old, event_id].map(|id| link_new_date(node, id));
     node.put_on_sale(old);
+    node.put(&format!("/v1/events/{event_id}/prices"), PRICES);
     let hold = node.post(&format!("/v1/events/{old}/season/holds"), CART);
     let payment = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
     let order = node.post(&format!("/v1/events/{old}/season/orders"), &payment.to_string());
@@ -196,6 +197,24 @@ fn renewal_cart(event: u64, path: &str) -> String {
 
 fn hold_refusal(event: u64, cart: &str) -> Value {
     call("POST", event, "season/holds", cart).json()["reason"].take()
+}
+
+#[test]
+fn renewals_need_prices_and_reach_a_date_that_joins_later() {
+    let ((previous, [old, _]), (name, [new, _])) = (season(), season());
+    sell(old, CART);
+    let added = create_event("Match");
+    let join = json!({ "season": name, "starts_at": "2099-09-01T15:00:00Z" }).to_string();
+    ok("PATCH", added, "", &join);
+    let period = json!({ "previous_season": previous, "until": "2098-01-01T12:00" }).to_string();
+    assert!(call("POST", added, "season/renewals", &period).text().contains("prices"));
+
+    offer_renewals(new, &previous);
+    let later = create_event("Match");
+    let blocked = || ok("GET", later, "", "")["seats"]["blocked"].as_u64().unwrap();
+    let before = blocked();
+    ok("PATCH", later, "", &join);
+    until("the holder's seat is kept", || (blocked() == before + 1).then_some(()));
 }
 
 #[test]

@@ -453,6 +453,7 @@ console-detail-sale-cancelled = the event is cancelled
 console-detail-season-deadline = the deadline for renewals must be in the future
 # $name is quoted.
 console-detail-season-no_holders = { $name } has no season tickets whose seats are available in the new season. Sell or import them first
+console-detail-season-not_kept = seats that are offered for renewal may not be kept on this date. Check the season's renewals
 console-detail-season-past = this date has started or is no longer on sale. Sell the season ticket from its next date
 console-detail-season-plan = these seats differ in the seating plan of { $name }. Choose others, or take that date out of the season
 # $name is quoted.
@@ -461,6 +462,7 @@ console-detail-season-size = a season ticket needs 2 to { $max } dates that have
 console-detail-season-taken = another season is called { $name }. Choose a different name, or add this date to that season under Season tickets or with join_season
 # $name is quoted.
 console-detail-season-unknown = the organiser has no other season named { $name }. Test and real seasons cannot be mixed
+console-detail-season-unpriced = save the season's prices before you offer renewals
 console-detail-seats-few = not enough matching seats ({ $count } available): request fewer
 console-detail-seats-gone = no matching seats are left
 console-detail-seats-held = no matching seats are available; { $count } are held and may be released

@@ -12,19 +12,6 @@ import { table } from "../table.js";
 import { t, time, timeElement } from "../text.js";
 
 /**
- * Keeps the holders' seats on new dates too, and shows the result.
- * @param {Page} page
- * @param {Api["SeasonSummary"]} season
- */
-async function afterNewDates(page, { renewals }, path = page.path) {
-  if (renewals?.is_open) {
-    const { previous_season, until } = renewals;
-    await send("POST", `${path}/season/renewals`, { previous_season, until }).catch(rethrowPartial);
-  }
-  await page.reload();
-}
-
-/**
  * @param {Page} page
  * @param {Api["SeasonSummary"]} season
  * @param {Api["EventEntry"][]} events
@@ -66,7 +53,7 @@ function chooseDates(page, season, events) {
         }
       }
       await setOneCode(chosen, Boolean(given.one_code)).catch(rethrowPartial);
-      await (chosen.length ? afterNewDates(page, season, pathOf(chosen[0])) : page.reload());
+      await page.reload();
     },
     submit(t("save")),
   );
@@ -89,7 +76,7 @@ function addFixtures(page, season) {
       fixtures.map(({ start }) => start),
     );
     await nameFixtures(model, season.name, fixtures, page.zone).catch(rethrowPartial);
-    await afterNewDates(page, season);
+    await page.reload();
   });
 }
 

@@ -24,11 +24,10 @@ async function apply(page, request) {
  * @param {Api["OpenRenewalsInput"]} request
  */
 async function review(page, request) {
-  const [report, { sends_email, currency }] = await Promise.all([
+  const [report, { sends_email }] = await Promise.all([
     send("POST", `${page.path}/season/renewals`, { ...request, preview: true }),
     get(`${page.path}/checklist`),
   ]);
-  if (!currency) throw new Error(t("season.renewals.unpriced"));
   const { orders, places, without_email, unavailable } = report;
   formDialog(
     t("season.renewals.confirm"),

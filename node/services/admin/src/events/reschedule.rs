@@ -80,7 +80,11 @@ impl Admin {
             warnings = Box::pin(self.check_transfer(event_id)).await?;
         }
         let fixed_ms = self.event_entry(event_id)?.past_until_ms();
+        let sets_season = change.details.season.as_ref().is_some_and(|name| !name.is_empty());
         let mut changed = self.change_locked(caller, event_id, key, change).await?;
+        if sets_season && Box::pin(crate::seasons::renewals::extend_to(self, event_id)).await.is_err() {
+            warnings.push(onsale_units::message!("season.not_kept"));
+        }
         if is_transfer {
             if self.event_entry(event_id)?.past_until_ms() > fixed_ms {
                 let text = "earlier revenue and debts stay with the former organiser. Later refunds count against \

@@ -19,7 +19,7 @@ use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{conflict, event_ids, events_to_sell, layout, seat_names, seats};
+use super::{conflict, event_ids, events_to_sell, included_events, layout, seat_names, seats};
 use crate::refusals::internal;
 use crate::{Admin, blocking};
 
@@ -80,6 +80,10 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
     } else if secret.is_none() && until_ms <= now_ms {
         return Err(Problem::bad_request(message!("season.deadline")).into());
     }
+    // The holders would be invited to a season that they cannot buy.
+    if secret.is_none() && admin.query(event_id, |sale, _| sale.price_list().is_none()).await? {
+        return Err(conflict(message!("season.unpriced")));
+    }
     let (mut holders, mut withdrawn) = (Vec::new(), Vec::new());
     if now_ms < until_ms {
         (holders, withdrawn) = find_holders(admin, &old_ids, new_ids[0]).await?;
@@ -117,6 +121,18 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         }
     }
     Ok(report)
+}
+
+/// Keeps the holders' seats in an event whose season has open renewals, unless it keeps them already.
+pub(crate) async fn extend_to(admin: &Admin, event_id: u64) -> Answer<()> {
+    let (events, now_ms) = (included_events(admin, event_id).await?, admin.now_ms());
+    let own = events.iter().find(|(id, _)| *id == event_id).map(|(_, it)| &it.renewal);
+    let mut periods = events.iter().map(|(_, it)| &it.renewal);
+    if let Some(period) = periods.find(|it| now_ms < it.until_ms && own.is_some_and(|own| own != *it)) {
+        let (previous_season, until) = (period.previous.clone(), onsale_api::text::time_text(period.until_ms));
+        open(admin, event_id, OpenRenewals { previous_season, until, preview: false }).await?;
+    }
+    Ok(())
 }
 
 /// Returns at least one batch, because an empty command still sets the deadline.

@@ -67,7 +67,6 @@ console-season-renewals-previous = Previous season
 console-season-renewals-renewed = Renewed
 console-season-renewals-running = Holders from { $name } can renew until { $time }: by their link, or at the counter from the page of their old order.
 console-season-renewals-unavailable = Seats that cannot be kept, because they are taken or not in the plan: { $count }
-console-season-renewals-unpriced = Save the season's prices first.
 console-season-renewals-until = Renew until
 console-season-renewals-update = Update holders
 console-season-sale-confirm = Sell for { $amount }

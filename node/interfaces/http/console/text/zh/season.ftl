@@ -67,7 +67,6 @@ console-season-renewals-previous = 上一赛季
 console-season-renewals-renewed = 已续订
 console-season-renewals-running = “{ $name }”的持票人可在 { $time } 前通过链接续订，或由售票员在原订单页面办理。
 console-season-renewals-unavailable = { $count } 个座位已被占用或不在座位图中，无法保留：
-console-season-renewals-unpriced = 请先保存本赛季的价格。
 console-season-renewals-until = 续订截止时间
 console-season-renewals-update = 更新持票人
 console-season-sale-confirm = 确认销售 { $amount }
