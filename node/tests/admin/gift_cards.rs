@@ -120,3 +120,11 @@ fn card_hold(event_id: u64) -> pb::PlaceHoldRequest {
     let lines = vec![pb::HoldLine { line: Some(line), ..Default::default() }];
     pb::PlaceHoldRequest { event_id, idempotency_key: id(), lines, ..Default::default() }
 }
+
+#[test]
+fn new_gift_cards_and_memberships_cannot_be_passed_on() {
+    let node = &TestNode::start();
+    for event in [add_seller(node), crate::admin::members::add_plan(node)] {
+        assert_eq!(node.get(&format!("/v1/events/{event}/terms"))["policy"]["values"]["transfer"], "none");
+    }
+}

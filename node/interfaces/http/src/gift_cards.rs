@@ -52,7 +52,9 @@ async fn change(call: Call) -> Response {
 }
 
 async fn sell(call: Call) -> Response {
-    with_event(call, move |admin, event_id, _| async move { admin.sell_gift_cards(event_id).await }).await
+    let caller = call.caller()?;
+    with_event(call, move |admin, event_id, key| async move { admin.sell_gift_cards(&caller, event_id, key).await })
+        .await
 }
 
 async fn convert(call: Call) -> Response {

@@ -48,8 +48,11 @@ async fn plans(call: Call) -> Response {
 }
 
 async fn set_plan(call: Call) -> Response {
-    let terms = call.json()?;
-    with_event(call, move |admin, event_id, _| async move { admin.set_membership_plan(event_id, terms).await }).await
+    let (caller, terms) = (call.caller()?, call.json()?);
+    with_event(call, move |admin, event_id, key| async move {
+        admin.set_membership_plan(&caller, event_id, key, terms).await
+    })
+    .await
 }
 
 async fn list(call: Call) -> Response {

@@ -47,3 +47,6 @@ pub const BOX_OFFICE_KEY_HANDLES_ALL_ORDERS: bool = false;
 pub const RESERVATION_MARGIN_MS: u64 = 30 * 60_000;
 /// How long a reservation is kept if its tickets have no start, or admit on later days too.
 pub const OPEN_RESERVATION_MS: u64 = 86_400_000;
+
+/// Whether a buyer may pass on a membership card, which is personal, or a gift card, whose code is its value.
+pub const CARD_TRANSFER: &str = "none";

@@ -38,8 +38,8 @@ async function startSelling(organiser, given, key) {
     key,
   );
   await setUp({ event_id }, key, "", async (path, nextKey) => {
+    await send("PUT", `${path}/policy`, "[returns]\n", nextKey());
     await send("PUT", `${path}/gift-card-sales`, undefined, nextKey());
-    await send("PUT", `${path}/policy`, 'transfer = "none"\n\n[returns]\n', nextKey());
     await send("PUT", `${path}/listing`, { zone }, nextKey());
     await send("POST", `${path}/open`, undefined, nextKey());
   });

@@ -116,7 +116,7 @@ async function create(given, classes, key) {
   );
   await setUp({ event_id: event.event_id }, key, `#/members/${event.event_id}`, async (path, nextKey) => {
     await send("PUT", `${path}/listing`, { zone }, nextKey());
-    await send("PUT", `${path}/policy`, 'transfer = "none"\n\n[returns]\n', nextKey());
+    await send("PUT", `${path}/policy`, "[returns]\n", nextKey());
     await send("PUT", `${path}/membership-plan`, terms, nextKey());
     if (!given.sell) return;
     await send("PUT", `${path}/listing`, { zone }, nextKey());

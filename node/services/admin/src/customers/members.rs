@@ -56,7 +56,13 @@ impl Admin {
         Ok(MembershipPlans { plans })
     }
 
-    pub async fn set_membership_plan(&self, event_id: u64, terms: MembershipTerms) -> Answer<Applied> {
+    pub async fn set_membership_plan(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        terms: MembershipTerms,
+    ) -> Answer<Applied> {
         let plan = Arc::new(terms.into_plan(&self.zone(event_id), self.now_ms())?);
         let entry = self.event_entry(event_id)?;
         let is_undated = entry.starts_at_ms == 0;
@@ -71,6 +77,9 @@ impl Admin {
             let reason = "a membership plan must be an event with one standing area, no date and no orders, \
                 whose policy has an empty [returns] table. Create a new event for it";
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+        }
+        if self.query(event_id, |sale, _| sale.membership_plan().is_none()).await? {
+            self.forbid_card_transfers(caller, event_id, key).await?;
         }
         // The list comes first, because readers skip an event that is not a plan.
         let (event, key) = (SaleId(event_id), IdempotencyKey(0));

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
+use onsale_api::defaults::CARD_TRANSFER;
 use onsale_api::operation::{Answer, EventChange, Operator};
 use onsale_api::performance::Details;
 use onsale_api::problem::Problem;
-use onsale_api::terms::{ChangeTerms, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved};
+use onsale_api::terms::{ChangeTerms, FileEdit, OnConflict, Saved, Terms, TermsCheck, TermsPreview, TermsSaved};
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_units::Message;
@@ -80,6 +81,22 @@ impl Admin {
             warnings = Some(applied.await?.warnings);
         }
         Ok(TermsSaved { changed: warnings.is_some(), warnings: new_warnings(warnings.unwrap_or_default(), &previous) })
+    }
+
+    /// Stops buyers from passing on membership and gift cards, unless the policy has a rule for that.
+    pub(crate) async fn forbid_card_transfers(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+    ) -> Answer<()> {
+        let values = serde_json::Map::from_iter([("transfer".to_owned(), CARD_TRANSFER.into())]);
+        let change = ChangeTerms {
+            policy: Some(FileEdit { values: Some(values), ..FileEdit::default() }),
+            on_conflict: Some(OnConflict::Keep),
+            ..ChangeTerms::default()
+        };
+        Box::pin(self.change_terms(caller, event_id, key, change)).await.map(drop)
     }
 
     pub(super) async fn saved_terms(&self, event_id: u64) -> Answer<Saved> {

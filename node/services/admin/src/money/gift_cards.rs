@@ -56,7 +56,7 @@ impl Admin {
         self.run_for_organiser(organiser(caller, &query)?, key, command).await
     }
 
-    pub async fn sell_gift_cards(&self, event_id: u64) -> Answer<Applied> {
+    pub async fn sell_gift_cards(&self, caller: &Operator, event_id: u64, key: IdempotencyKey) -> Answer<Applied> {
         let is_undated = self.event_entry(event_id)?.starts_at_ms == 0;
         let is_suitable = self.query(event_id, move |sale, _| {
             let mut sections = sale.venue().sections.iter();
@@ -66,6 +66,9 @@ impl Admin {
             let reason = "gift cards need an event with prices without tax, and with no date, seats, holds or orders. \
                 Create a new event for them";
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+        }
+        if !self.query(event_id, |sale, _| sale.sells_gift_cards()).await? {
+            self.forbid_card_transfers(caller, event_id, key).await?;
         }
         self.issue_gift_cards(event_id, Issue::Sell).await
     }
