@@ -88,8 +88,10 @@ class Crowd:
                 response = yield from Browser(0).open(shop, "room poll", self._event + b"/room.json", 200)
                 room = json.loads(response.content())
                 if room["seed"]:
-                    seed, count = bytes.fromhex(room["seed"]), room["lanes"][0]["lobby_len"]
-                    ranks = enumerate(rank_at(seed, count, position) for position in range(count))
+                    # No visitor signs in, so all are in the same lane.
+                    count, lane = max((it["lobby_len"], at) for at, it in enumerate(room["lanes"]))
+                    seed = bytes.fromhex(room["seed"])
+                    ranks = enumerate(rank_at(seed, lane, count, position) for position in range(count))
                     for _ in range(buyers):
                         self.flows.resume(self._buy(ranks))
                     return

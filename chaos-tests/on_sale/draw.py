@@ -38,9 +38,9 @@ def round_value(key: bytes, step: int, half: int) -> int:
     return siphash(key, struct.pack("<BI", step, half))
 
 
-def rank_at(seed: bytes, lobby_len: int, position: int) -> int:
-    """Returns the arrival rank of the visitor at a position, in a room with one lane and no beacon."""
-    key = sha256(b"onsale lobby lane" + seed + struct.pack("<BI", 0, lobby_len)).digest()[:16]
+def rank_at(seed: bytes, lane: int, lobby_len: int, position: int) -> int:
+    """Returns the arrival rank of the visitor at a position of a lane, in a room without a beacon."""
+    key = sha256(b"onsale lobby lane" + seed + struct.pack("<BI", lane, lobby_len)).digest()[:16]
     bits = max((lobby_len - 1).bit_length(), 2)
     lows, highs = 1 << bits // 2, 1 << bits - bits // 2
     number = position

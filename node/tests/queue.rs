@@ -151,12 +151,13 @@ fn waiting_room_survives_leader_failures() {
 fn room_settings() -> EnableQueue {
     let lane = |class, weight| QueueLane { channel: None, class, weight };
     EnableQueue {
+        fair: None,
         high_demand: false,
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(crate::support::nodes::FAR_AHEAD),
         beacon: false,
         pass_ttl_s: 600,
-        pass_tickets: PASS_TICKETS,
+        pass_tickets: Some(PASS_TICKETS),
         per_minute: Some(6_000),
         // No limit on the number of admitted visitors who are checking out at once.
         max_active: None,

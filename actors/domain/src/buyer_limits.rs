@@ -65,6 +65,19 @@ impl Sale {
         self.price_list().is_some_and(|(_, it)| it.list.limits.iter().any(|rule| rule.uses_per_buyer.is_some()))
     }
 
+    /// Returns the most tickets for one inbox, or 0 for no limit. Without a rule, a fair room allows those of one pass.
+    fn inbox_limit(&self) -> u32 {
+        match (self.rules().buyer_limit, self.room()) {
+            (0, Some(room)) if self.after_sale_header().room_options.is_fair => room.plan().pass_tickets.into(),
+            (limit, _) => limit,
+        }
+    }
+
+    /// Returns whether any limit counts an inbox's paid orders.
+    pub(crate) fn limits_inboxes(&self) -> bool {
+        self.inbox_limit() > 0 || self.has_discounts_per_buyer()
+    }
+
     /// Checks a checkout against its buyer's other orders. Returns the unpaid ones that must end to make room.
     pub(crate) fn check_buyer(
         &self,
@@ -87,7 +100,7 @@ impl Sale {
         if is_transfer && held.is_some_and(|it| !self.has_room_to_wait(it.hold())) {
             return Err(Rejection::TransferLimit { max: 0 });
         }
-        if !is_transfer && self.rules().buyer_limit == 0 && !self.has_discounts_per_buyer() {
+        if !is_transfer && !self.limits_inboxes() {
             return Ok(Vec::new());
         }
         let mut others = self.claims_beside(&new, partner, inbox);
@@ -155,7 +168,7 @@ impl Sale {
             counted.map(|it| it.tickets).fold(0, u32::saturating_add)
         };
         if !self.seating.is_corporate(new.channel) {
-            let (limit, already) = (self.rules().buyer_limit, tickets(false));
+            let (limit, already) = (self.inbox_limit(), tickets(false));
             // The hold alone was checked when it was placed, and is honoured if the limit was lowered since.
             if limit > 0 && already > 0 && already.saturating_add(new.tickets) > limit {
                 return Err(Rejection::LimitPerBuyer { limit, already });

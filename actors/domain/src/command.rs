@@ -171,6 +171,7 @@ mod set_policy_with_options;
 mod set_prices;
 mod set_privacy;
 mod set_room;
+mod set_room_fairness;
 mod set_room_options;
 mod set_rules;
 mod set_schedule;

@@ -13,6 +13,7 @@
 //! ```
 
 mod external;
+mod fairness;
 mod index;
 mod lane;
 mod leaving;
@@ -185,6 +186,8 @@ pub struct WaitingRoom {
     is_closed: bool,
     visitors: Visitors,
     lanes: Vec<Lane>,
+    /// The last lane is for the slow class, and the others outweigh it. `RoomOptions` stores this.
+    has_appended_lane: bool,
     /// A Merkle tree over the visitors who joined before the lobby closed.
     tree: merkle::Tree,
     /// If set, the evidence lists aliases instead of visitor keys. `RoomOptions` stores it.
@@ -213,6 +216,7 @@ impl WaitingRoom {
         }
         Ok(WaitingRoom {
             lanes: plan.lanes.iter().map(|rules| Lane::new(*rules)).collect(),
+            has_appended_lane: false,
             visitors: Visitors::new(hash_seed),
             phase: RoomPhase::Gathering,
             is_paused: false,
@@ -247,6 +251,7 @@ impl WaitingRoom {
         let plan = self.plan.for_high_demand();
         let mut room = WaitingRoom::new(hash_seed, plan)?.with_partner_scoped_keys(self.visitors.own_keys);
         room.alias_secret = Some(alias_secret);
+        room.set_appended_lane(self.has_appended_lane);
         (room.is_paused, room.is_closed) = (self.is_paused, self.is_closed);
         Ok(room)
     }
@@ -317,15 +322,15 @@ impl WaitingRoom {
         Ok(())
     }
 
-    /// Sets the weight of each lane.
+    /// Sets the weight of each lane that the organiser listed.
     pub fn set_weights(&mut self, weights: &[u16]) -> Result<(), Refusal> {
-        if weights.len() != self.lanes.len() || weights.contains(&0) {
+        if weights.len() != self.listed_lanes() || weights.contains(&0) {
             return Err(Refusal::PlanInvalid);
         }
-        for ((lane, rules), weight) in self.lanes.iter_mut().zip(&mut self.plan.lanes).zip(weights) {
+        for (rules, weight) in self.plan.lanes.iter_mut().zip(weights) {
             rules.weight = *weight;
-            lane.set_weight(*weight);
         }
+        self.set_appended_lane(self.has_appended_lane);
         Ok(())
     }
 
@@ -481,6 +486,9 @@ impl WaitingRoom {
     }
 
     fn lane_of(&self, arrival: &Arrival) -> Option<usize> {
+        if self.has_appended_lane && arrival.class == options::SLOW_CLASS {
+            return Some(self.listed_lanes());
+        }
         self.plan.lanes.iter().position(|rules| {
             rules.channel.is_none_or(|channel| channel == arrival.channel)
                 && rules.class.is_none_or(|class| class == arrival.class)

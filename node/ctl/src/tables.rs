@@ -416,6 +416,7 @@ pub fn queue(queue: &Queue) -> String {
         ("hold latency limit", format!("{} ms", queue.hold_ms)),
         ("pass", format!("{} s, {}", queue.pass_life_s, pluralise(queue.pass_tickets, "ticket"))),
         ("commitment", queue.commitment.clone()),
+        ("fair", queue.fair.to_string()),
         ("high demand", queue.high_demand.to_string()),
     ];
     for (language, text) in &queue.message {
@@ -433,6 +434,7 @@ pub fn queue(queue: &Queue) -> String {
         );
         ("lane", text)
     }));
+    rows.extend(queue.slow_lane_waiting.map(|waiting| ("slow lane", format!("{waiting} waiting"))));
     key_values(&rows)
 }
 

@@ -126,6 +126,8 @@ fn events_are_listed_in_a_table() {
 
 fn queue() -> Queue {
     Queue {
+        slow_lane_waiting: None,
+        fair: true,
         high_demand: false,
         message: Default::default(),
         event_id: 42,

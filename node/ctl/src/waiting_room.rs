@@ -27,12 +27,18 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
         Queue::Resume { event } => update_settings(client, event, |settings| settings.paused = false),
         Queue::Drain { event, undo } => update_settings(client, event, |settings| settings.closed = !undo),
         Queue::Set(set) => set_queue(client, set),
+        Queue::Fair { event, off } => {
+            let is_same = get_queue(client, event)?.fair != off && !client.has_idempotency_key();
+            let options = QueueOptions { fair: Some(!off), ..QueueOptions::default() };
+            Ok(put_setting(client, event, "options", &options)?
+                .unchanged_if(is_same, "the waiting room is already in this state"))
+        }
         Queue::HighDemand { event, off } => {
             let was_on = get_queue(client, event)?.high_demand;
             let turns_on = !off;
             // With an idempotency key, this may be a retry whose first attempt made the change.
             let is_same = was_on == turns_on && !client.has_idempotency_key();
-            let options = QueueOptions { high_demand: Some(turns_on), message: None };
+            let options = QueueOptions { high_demand: Some(turns_on), ..QueueOptions::default() };
             Ok(put_setting(client, event, "options", &options)?
                 .unchanged_if(is_same, "the waiting room is already in this state"))
         }
@@ -43,7 +49,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
                 translations.clear();
             }
             translations.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
-            let options = QueueOptions { high_demand: None, message: Some(translations) };
+            let options = QueueOptions { message: Some(translations), ..QueueOptions::default() };
             put_setting(client, event, "options", &options)
         }
         Queue::Move { event, lobby_at, opens_at } => {
@@ -114,6 +120,7 @@ fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
         max_active: args.max_active,
         hold_ms: args.hold_ms,
         lanes: args.lanes,
+        fair: args.no_fairness.then_some(false),
         high_demand: args.high_demand,
     };
     let applied: Applied = client.post(&format!("/v1/events/{}/queue", args.event), &body)?;

@@ -94,7 +94,7 @@ async function runWaitingRoom() {
     // Only a visitor who is waiting gets a position.
     return {
       number: own,
-      visitor: key(number).toString("hex"),
+      visitor: JSON.parse(file).content.visitors[number].visitor,
       commitment,
       place: place ?? JSON.parse(file).content.visitors[number].place,
     };

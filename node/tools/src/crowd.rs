@@ -1,8 +1,8 @@
 //! `onsale simulate-crowd`: estimates the share of an event's tickets that touts (scalpers) get under each setting.
 //!
-//! The same crowd is simulated in virtual time under increasingly strict settings. The sale, the waiting room,
-//! admission and risk scoring are the product's own code. Fans, touts and shops are modelled in `people` and
-//! `screening`.
+//! The same crowd is simulated in virtual time under each setting. The defaults, the sale, the waiting room, admission,
+//! the limits per inbox and risk scoring are the product's own code. Fans, touts and their sign-ins are modelled in
+//! `people` and `screening`.
 
 mod people;
 mod report;
@@ -28,11 +28,12 @@ pub struct Args {
 pub fn run(args: Args) -> anyhow::Result<()> {
     let Args { crowd, runs } = args;
     let mut rows = Vec::new();
-    for setting in setting::all() {
+    for setting in setting::ALL {
         rows.push(report::Row {
             setting: setting.name,
             at_once: simulate(&crowd, &setting, Tactic::AtOnce, runs)?,
             lying_low: simulate(&crowd, &setting, Tactic::LieLow, runs)?,
+            with_inboxes: simulate(&crowd, &setting, Tactic::FakeInboxes, runs)?,
         });
     }
     match std::io::stdout().write_all(report::write(&crowd, &rows).as_bytes()) {

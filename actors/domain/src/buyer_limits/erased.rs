@@ -20,7 +20,7 @@ impl Sale {
         if is_over || self.extensions.erased_buyers.is_none() {
             return;
         }
-        let is_limited = self.rules().buyer_limit > 0 || self.has_discounts_per_buyer();
+        let is_limited = self.limits_inboxes();
         let counted = Vec::from_iter(numbers.iter().filter_map(|number| {
             let entry = self.vault.get(*number)?;
             let (order, hold) = match entry.origin {

@@ -20,6 +20,8 @@ impl Sale {
             return Err(Rejection::NotOnSale { phase });
         }
         let arrival = Arrival { visitor, partner: request.partner, channel: request.channel, class, party };
-        self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))
+        let done = self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))?;
+        self.ration_passes();
+        Ok(done)
     }
 }

@@ -267,6 +267,15 @@ with_organiser_commands! {
             alias_secret: [u8; 32],
         }
         seasons: Ok(()), apply: sale.set_room_options(*high_demand, message.as_deref(), *alias_secret, changes);
+    227 SetRoomFairness "set_room_fairness" Operator Neither Remembered Other 5 =>
+        {
+            is_fair: bool,
+            /// See `RoomOptions::scarce_pass_tickets`.
+            scarce_pass_tickets: Option<u16>,
+            /// Used only if the room has neither aliases nor visitors.
+            alias_secret: [u8; 32],
+        }
+        seasons: Ok(()), apply: sale.set_room_fairness(*is_fair, *scarce_pass_tickets, *alias_secret);
     113 JoinWithNames "join_with_names" Partner Neither Repeated Join 3 =>
         { visitor: VisitorId, class: u8, holders: Vec<Arc<Envelope>> }
         seasons: Ok(()), apply: sale.join_with_names(request, *visitor, *class, holders);

@@ -44,6 +44,17 @@ impl Sale {
         Ok(self.done(0, SeatRuns::default()))
     }
 
+    /// Shrinks the passes of a fair room once some of its waiting visitors could take all tickets from the others.
+    pub(crate) fn ration_passes(&mut self) {
+        let Some(tickets) = self.after_sale_header().room_options.scarce_pass_tickets else {
+            return;
+        };
+        let available = self.available_admissions();
+        if let Some(room) = &mut self.room {
+            room.ration(tickets, available);
+        }
+    }
+
     /// Checks that the buyer's pass covers this number of seats, if the sale has a waiting room.
     #[inline]
     pub(crate) fn check_pass(&self, params: &PlaceHold<'_>, partner: PartnerId, seats: u32) -> Result<(), Rejection> {

@@ -171,8 +171,10 @@ impl Sale {
             return Err(StateError::Idempotency);
         }
         if let Some(room) = room {
-            let secret = after_sale.as_ref().and_then(|it| it.header.room_options.alias_secret);
-            let room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
+            let options = after_sale.as_ref().map(|it| &it.header.room_options);
+            let secret = options.and_then(|it| it.alias_secret);
+            let mut room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
+            room.set_appended_lane(options.is_some_and(|it| it.has_appended_lane));
             sale.room = Some(Box::new(room));
         }
         if !sale.seating.restore_purposes(purposes) {

@@ -29,7 +29,7 @@ pub struct LaneProgress {
     pub head: u32,
     pub waiting: u32,
     pub lobby_len: u32,
-    pub weight: u16,
+    pub weight: u32,
 }
 
 #[derive(Clone, Debug)]
@@ -66,7 +66,7 @@ impl Lane {
         }
     }
 
-    pub(super) fn set_weight(&mut self, weight: u16) {
+    pub(super) fn set_weight(&mut self, weight: u32) {
         self.weight = i64::from(weight);
     }
 
@@ -79,7 +79,7 @@ impl Lane {
             head: self.cursor,
             waiting: self.waiting,
             lobby_len: self.lobby_len(),
-            weight: self.weight as u16,
+            weight: self.weight as u32,
         }
     }
 

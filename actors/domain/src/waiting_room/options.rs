@@ -1,16 +1,16 @@
-//! The waiting-room options that shops display and enforce, and the stricter settings for high-demand events.
+//! The waiting-room options that shops display and enforce, and the stricter plan for high-demand events.
 
 use super::{LaneRules, Plan};
 
 /// The maximum number of tickets per person for a high-demand event.
 pub const HIGH_DEMAND_TICKETS: u16 = 4;
-/// The class that nodes assign to suspected bots.
+/// The class that nodes assign to suspected bots, and shops to the unverified visitors of a fair room.
 pub const SLOW_CLASS: u8 = 255;
 pub const MESSAGE_BYTES_MAX: usize = 600;
 pub const MESSAGE_LANGUAGES_MAX: usize = 8;
 
 /// The factor by which ordinary lanes' weights are scaled, relative to the slow lane's weight of 1.
-const ORDINARY_WEIGHT: u16 = 1_000;
+pub(super) const ORDINARY_WEIGHT: u16 = 1_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct RoomOptions {
@@ -18,12 +18,18 @@ pub struct RoomOptions {
     pub is_high_demand: bool,
     /// The organiser's message to visitors, as pairs of language and text.
     pub message: Vec<(String, String)>,
-    /// Salts the aliases that replace visitor keys in the published evidence. It is set when high demand is enabled,
-    /// and is never cleared or revealed.
+    /// Salts the aliases that replace visitor keys in the published evidence. It is set before the first visitor
+    /// joins, and is never cleared or revealed.
     pub alias_secret: Option<[u8; 32]>,
+    /// Shops send unverified visitors to the slow lane, and an inbox gets the tickets of one pass.
+    pub is_fair: bool,
+    /// The plan's last lane is a slow lane that the organiser did not list.
+    pub has_appended_lane: bool,
+    /// The tickets to which passes shrink when there are too few for everybody who waits.
+    pub scarce_pass_tickets: Option<u16>,
 }
 
-stored!(RoomOptions: is_high_demand message alias_secret);
+stored!(RoomOptions: [720: 1 is_fair, 2 has_appended_lane, 3 scarce_pass_tickets] is_high_demand message alias_secret);
 
 impl Plan {
     /// Returns this plan with smaller passes and a slow lane. The other lanes keep their proportions.

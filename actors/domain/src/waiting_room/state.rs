@@ -125,6 +125,7 @@ impl WaitingRoom {
         }
         let mut room = WaitingRoom {
             lanes: plan.lanes.iter().map(|rules| Lane::new(*rules)).collect(),
+            has_appended_lane: false,
             visitors: Visitors::new(hash_seed),
             phase: RoomPhase::Gathering,
             // `planted` is true only when a mutation test switches on this deliberate bug.

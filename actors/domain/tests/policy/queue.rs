@@ -7,6 +7,7 @@
 //! `live_count()` counts them. A `level` is the version of the log's rules; older levels keep their old results so that old
 //! logs replay.
 
+mod fairness;
 mod other_date;
 
 use std::sync::Arc;

@@ -112,6 +112,7 @@ fn rehearse(d: &Draw<'_>) -> Option<()> {
         3 => d.send(Command::SetRoom(SetRoom { is_paused: false, is_closed: false, ceilings: LIMITS, weights: &[2] })),
         4 => d.send(Service::SetRoomOptions { high_demand: None, message: Some(Vec::new()), alias_secret: [6; 32] }),
         5 => d.send(Command::ReopenSale),
+        7 => d.send(Service::SetRoomFairness { is_fair: !d.one_in(4), scarce_pass_tickets: Some(2), alias_secret: [7; 32] }),
         6 => d.send(Service::LeaveTestMode { secret: [8; 32] }),
         _ => buy_after_waiting(d, visitor),
     }

@@ -110,14 +110,14 @@ struct QueueTable {
     beacon: bool,
     #[serde(default = "EnableQueue::default_pass_ttl_s")]
     pass_ttl_s: u32,
-    #[serde(default = "EnableQueue::default_pass_tickets")]
-    pass_tickets: u16,
+    pass_tickets: Option<u16>,
     per_minute: Option<u32>,
     max_active: Option<u32>,
     #[serde(default = "EnableQueue::default_hold_ms")]
     hold_ms: u32,
     #[serde(default)]
     lanes: Vec<QueueLane>,
+    fair: Option<bool>,
     #[serde(default)]
     high_demand: bool,
 }

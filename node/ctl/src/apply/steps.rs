@@ -380,11 +380,15 @@ fn queue_mismatches(desired: &EnableQueue, current: &Queue) -> Vec<String> {
     let same_passes = (desired.pass_ttl_s, desired.beacon) == (current.pass_life_s, current.beacon)
         // High demand overrides the tickets per pass and the lanes, so they are compared only without it.
         && (current.high_demand
-            || desired.pass_tickets == current.pass_tickets && (desired.lanes.is_empty() || desired.lanes == lanes));
+            || desired.pass_tickets.is_none_or(|tickets| tickets == current.pass_tickets) && (desired.lanes.is_empty() || desired.lanes == lanes));
     let checks = [
         (
             desired.high_demand || !current.high_demand,
             "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
+        ),
+        (
+            desired.fair.is_none_or(|fair| fair == current.fair),
+            "the waiting room's fairness. Change it with `onsale ctl queue fair`",
         ),
         (same_limits, "the waiting room's admission limits. Change them with `onsale ctl queue set`"),
         (

@@ -29,7 +29,17 @@ pub enum Queue {
     },
     /// Change admission limits and lane weights. Omitted values are kept.
     Set(SetQueue),
-    /// Turn on the defences against touts: sign-in and names before the draw, four tickets per person, no transfers.
+    /// Make a waiting room fair, as a new one is: a slow lane for bots and for visitors who do not sign in, and one
+    /// ticket limit for each inbox.
+    Fair {
+        /// Event ID or unique name.
+        event: u64,
+        /// Treat every visitor alike, however many places one person takes.
+        #[arg(long)]
+        off: bool,
+    },
+    /// Turn on the strictest defences against touts: sign-in and names before the draw, four tickets per person, no
+    /// transfers.
     HighDemand {
         /// Event ID or unique name.
         event: u64,
@@ -134,9 +144,9 @@ pub struct Enable {
     /// Time that an admitted visitor has to buy tickets.
     #[arg(long, value_name = "SECONDS", default_value_t = 600)]
     pub pass_ttl_s: u32,
-    /// Maximum number of tickets per admitted visitor.
-    #[arg(long, default_value_t = 8)]
-    pub pass_tickets: u16,
+    /// Maximum number of tickets per admitted visitor. The default is 8, or 4 once tickets are scarce.
+    #[arg(long)]
+    pub pass_tickets: Option<u16>,
     /// Maximum number of visitors admitted per minute.
     #[arg(long)]
     pub per_minute: Option<u32>,
@@ -150,7 +160,10 @@ pub struct Enable {
     /// first matching lane.
     #[arg(long = "lane", value_parser = lane)]
     pub lanes: Vec<QueueLane>,
-    /// Turn on the defences against touts, as `queue high-demand` does.
+    /// Treat every visitor alike, as `queue fair --off` does. Touts then get most tickets.
+    #[arg(long)]
+    pub no_fairness: bool,
+    /// Turn on the strictest defences against touts, as `queue high-demand` does.
     #[arg(long)]
     pub high_demand: bool,
 }

@@ -425,6 +425,7 @@ console-detail-questions-unknown = the event has no question with this ID. Load 
 # $name is quoted.
 console-detail-questions-yes_no = the answer to { $name } must be yes or no
 console-detail-queue-simulate = cannot simulate buyers yet: open the sale or its lobby first
+console-detail-queue-needs_mail_server = High demand needs a mail server, because visitors sign in by email before they join. Set one up first.
 console-detail-refund-changed = the amount has changed since it was quoted. Check the new amount and try again
 console-detail-refund-exchange = the event policy allows no exchange of these tickets now. A manager can override it
 console-detail-refund-many = at most { $most } tickets can move to another date at once. Select fewer

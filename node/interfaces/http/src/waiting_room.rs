@@ -30,7 +30,7 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Changes the lobby time and the opening time.");
     routes.put("/v1/events/{event_id}/queue/options", needs(ManageEvents), options)
         .body::<QueueOptions>().response::<Applied>()
-        .summary("Switches high demand on or off, or sets the message to visitors.");
+        .summary("Switches fairness or high demand on or off, or sets the message to visitors.");
     routes.put("/v1/events/{event_id}/queue/beacon", needs(ManageEvents), beacon)
         .body::<Beacon>().response::<Applied>()
         .summary("Submits the public random value (beacon) that the shuffle is waiting for.");

@@ -73,6 +73,7 @@ pub use config::Config;
 pub use language::{CATALOGUE, install_translations, languages};
 pub use listener::{Connection, Handshake, Listener};
 pub use preview::preview_path;
+pub use queue::Screening;
 pub use server::Server;
 pub use shop::HostClock;
 pub use starting::StartupState;

@@ -3,6 +3,8 @@
 //! A visitor's place in the queue is stored in an encrypted token (`Entry`). Their position is computed from that token
 //! and the room's cached state, so only visitors near the head of the queue cause calls to the engine.
 //!
+//! In a *fair* room, a signed-in person has one place, and everybody else waits in the slow lane.
+//!
 //! In a *high-demand* room, visitors name the attendees when they join, and those names are *binding*: tickets are sold
 //! only to them.
 
@@ -16,9 +18,11 @@ mod names;
 mod overview;
 mod position;
 mod proof;
+mod screening;
 mod waiting;
 
 use self::entry::Entry;
+pub use self::screening::Screening;
 use crate::prelude::*;
 
 /// Whether a visitor may choose tickets now.
@@ -112,7 +116,7 @@ pub async fn gate(cx: &Context, event_id: u64) -> Result<Gate, Error> {
         buyer: entry.visitor,
         token: pass.pass_token,
         tickets_max: if is_binding { entry.party } else { allowed },
-        party: entry.party,
+        party: entry.party.min(allowed),
         holders: entry.holders(""),
         is_binding,
     })))

@@ -246,6 +246,8 @@ mod tests {
             waits_for_beacon: false,
             pass_ttl_ms: 1,
             pass_tickets: 1,
+            scarce_pass_tickets: None,
+            is_fair: true,
             ceilings: AdmissionLimits::default(),
             lanes: vec![everybody],
         }

@@ -50,3 +50,9 @@ pub const OPEN_RESERVATION_MS: u64 = 86_400_000;
 
 /// Whether a buyer may pass on a membership card, which is personal, or a gift card, whose code is its value.
 pub const CARD_TRANSFER: &str = "none";
+/// Whether a waiting room has a slow lane, prefers visitors who sign in, and limits each inbox to one pass.
+pub const ROOM_IS_FAIR: bool = true;
+/// The tickets that a waiting room's pass allows.
+pub const PASS_TICKETS: u16 = 8;
+/// The tickets that it allows in a fair room, once there are too few for everybody who waits.
+pub const SCARCE_PASS_TICKETS: u16 = 4;

@@ -140,6 +140,9 @@ pub struct NewRoom {
     /// How long an admitted visitor's pass is valid.
     pub pass_ttl_ms: u32,
     pub pass_tickets: u16,
+    /// The tickets to which the passes of a fair room shrink when tickets are scarce.
+    pub scarce_pass_tickets: Option<u16>,
+    pub is_fair: bool,
     /// The operator's limits on admission.
     pub ceilings: AdmissionLimits,
     pub lanes: Vec<LaneRules>,

@@ -238,7 +238,8 @@ fn compare_after_sale(base: &AfterSaleState, last: &AfterSaleState, undone: &mut
         _ => "postponement",
     };
     undone.list_and_pause(name, *status != last.status);
-    let is_stricter = last.room_options.is_high_demand && !room_options.is_high_demand;
+    let is_stricter = last.room_options.is_high_demand && !room_options.is_high_demand
+        || last.room_options.is_fair && !room_options.is_fair;
     undone.list_and_pause("waiting room", is_stricter);
     undone.record_if_changed("waiting room", *room_options != last.room_options);
     undone.record_if_changed("closed settlement periods", *closed_ms != last.closed_ms);

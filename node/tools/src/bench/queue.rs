@@ -154,11 +154,12 @@ pub async fn open(local: &LocalCluster, visitors: u64) -> anyhow::Result<Room> {
             opens_at: time_in(LOBBY_DURATION),
             beacon: false,
             pass_ttl_s: 600,
-            pass_tickets: 8,
+            pass_tickets: Some(8),
             per_minute: None,
             max_active: None,
             hold_ms: 250,
             lanes: Vec::new(),
+            fair: None,
             high_demand: false,
         };
         api.enable_waiting_room(event.event_id, &queue)?;

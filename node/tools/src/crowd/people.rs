@@ -67,17 +67,19 @@ pub enum Kind {
     Reseller,
 }
 
-/// One visitor at one shop.
+/// One visitor in one browser.
 #[derive(Clone, Copy, Debug)]
 pub struct Entrant {
     pub kind: Kind,
-    pub key: u128,
+    pub inbox: u128,
+    pub browser: u128,
     pub shop: PartnerId,
     /// The time since the lobby opened.
     pub arrival_ms: u64,
     pub address: u128,
     /// Tickets wanted. A fan takes all or none; a tout takes what is left.
     pub tickets: u8,
+    /// Whether the visitor can and does sign in.
     pub has_account: bool,
     pub is_regular: bool,
     /// Whether the visitor completes a proof-of-work challenge.
@@ -88,16 +90,17 @@ pub struct Entrant {
 }
 
 impl Crowd {
-    /// Generates the visitors of one run, in order of arrival.
-    pub fn generate(&self, setting: &Setting, seed: u64) -> Vec<Entrant> {
+    /// Generates the visitors of one run, in order of arrival. None wants more than `limit` tickets.
+    pub fn generate(&self, setting: &Setting, limit: u8, fakes_sign_in: bool, seed: u64) -> Vec<Entrant> {
         let mut builder = CrowdBuilder {
             rng: StdRng::seed_from_u64(seed),
-            limit: setting.pass_tickets,
+            limit,
+            shops: if setting.has_second_shop { SHOPS } else { [SHOPS[0]; 2] },
             keys: 0,
             entrants: Vec::new(),
         };
         builder.add_fans(self);
-        builder.add_fake_visitors(self);
+        builder.add_fake_visitors(self, fakes_sign_in);
         builder.add_resellers(self, setting);
         builder.add_bought_identities(self, setting);
         builder.entrants.sort_by_key(|entrant| entrant.arrival_ms);
@@ -115,6 +118,7 @@ impl Crowd {
 struct CrowdBuilder {
     rng: StdRng,
     limit: u8,
+    shops: [PartnerId; 2],
     keys: u128,
     entrants: Vec<Entrant>,
 }
@@ -129,8 +133,9 @@ impl CrowdBuilder {
         self.keys += 1;
         Entrant {
             kind,
-            key: self.keys,
-            shop: SHOPS[self.rng.random_range(0..SHOPS.len())],
+            inbox: self.keys,
+            browser: self.keys,
+            shop: self.shops[self.rng.random_range(0..SHOPS.len())],
             arrival_ms: self.rng.random_range(0..LOBBY_MS),
             address: self.keys,
             tickets: self.limit,
@@ -164,17 +169,17 @@ impl CrowdBuilder {
         }
     }
 
-    fn add_fake_visitors(&mut self, crowd: &Crowd) {
+    fn add_fake_visitors(&mut self, crowd: &Crowd, has_account: bool) {
         for number in 0..crowd.scripted {
             let mut bot = self.entrant(Kind::Script);
             bot.arrival_ms %= 60_000;
             bot.address = 2 << 64 | u128::from(number / KEYS_PER_SCRIPT_ADDRESS);
-            (bot.has_account, bot.solves_captcha) = (false, false);
+            (bot.has_account, bot.solves_captcha) = (has_account, false);
             self.entrants.push(bot);
         }
         for _ in 0..crowd.farmed {
             let mut bot = self.entrant(Kind::Farm);
-            bot.has_account = false;
+            bot.has_account = has_account;
             self.entrants.push(bot);
         }
     }
@@ -184,10 +189,10 @@ impl CrowdBuilder {
             let mut reseller = self.entrant(Kind::Reseller);
             reseller.is_regular = self.chance_percent(crowd.regulars_percent);
             reseller.delay_ms = Some(self.rng.random_range(RESELLER_DELAY_MS));
-            if setting.registers_names {
+            if setting.is_high_demand {
                 reseller.tickets = 1;
             }
-            self.add_at_every_shop(reseller);
+            self.add_twice(reseller);
         }
     }
 
@@ -199,17 +204,19 @@ impl CrowdBuilder {
             let mut bot = self.entrant(Kind::Bought);
             bot.is_regular = regulars > 0;
             regulars = regulars.saturating_sub(1);
-            if setting.registers_names {
+            if setting.is_high_demand {
                 bot.tickets = identities.min(self.limit.into()) as u8;
                 identities -= u32::from(bot.tickets);
             } else {
                 identities -= 1;
             }
-            self.add_at_every_shop(bot);
+            self.add_twice(bot);
         }
     }
 
-    fn add_at_every_shop(&mut self, entrant: Entrant) {
-        self.entrants.extend(SHOPS.map(|shop| Entrant { shop, ..entrant }));
+    /// Adds a tout who tries again in a second browser, and at the second shop if there is one.
+    fn add_twice(&mut self, entrant: Entrant) {
+        let again = Entrant { shop: self.shops[1], browser: 3 << 64 | entrant.browser, ..entrant };
+        self.entrants.extend([Entrant { shop: self.shops[0], ..entrant }, again]);
     }
 }

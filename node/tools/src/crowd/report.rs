@@ -4,7 +4,7 @@ use super::people::{Crowd, Kind};
 use super::simulation::{Fans, Tally};
 
 const TOUTS: [Kind; 4] = [Kind::Script, Kind::Farm, Kind::Bought, Kind::Reseller];
-const HEADINGS: [&str; 12] = [
+const HEADINGS: [&str; 14] = [
     "setting",
     "touts",
     "scripts",
@@ -12,17 +12,21 @@ const HEADINGS: [&str; 12] = [
     "bought",
     "resellers",
     "if bots wait",
+    "if fakes sign in",
     "regulars",
     "newcomers",
     "excluded",
+    "slowed",
     "no seats",
     "minutes",
 ];
 const LEGEND: &str = "\
 touts: percentage of tickets bought by scripts, farms, bought identities and resellers together
 if bots wait: the touts' percentage if bots delay using their passes, so that more visitors are admitted
+if fakes sign in: the touts' percentage if scripts and farms have an inbox for each fake visitor
 regulars, newcomers: percentage of returning and first-time fans who got tickets
 excluded: percentage of fans who could not join the waiting room
+slowed: percentage of fans who waited in the slow lane
 no seats: percentage of fans who were admitted but found no seats
 minutes: time from the opening to the last purchase
 ";
@@ -33,6 +37,8 @@ pub struct Row {
     pub at_once: Tally,
     /// The results if bots delay using their passes.
     pub lying_low: Tally,
+    /// The results if every fake visitor has an inbox.
+    pub with_inboxes: Tally,
 }
 
 impl Tally {
@@ -73,9 +79,11 @@ fn cells(row: &Row) -> Vec<String> {
     shares.extend(TOUTS.map(|kind| tally.share(kind)));
     shares.extend([
         row.lying_low.touts_share(),
+        row.with_inboxes.touts_share(),
         success_rate(tally.regulars),
         success_rate(tally.newcomers),
         tally.fan_share(tally.excluded),
+        tally.fan_share(tally.slowed),
         tally.fan_share(tally.found_no_seats),
     ]);
     let minutes = ratio(tally.selling_ms, tally.runs * 60_000);

@@ -6,20 +6,25 @@
 
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
+use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
+use onsale_api::operation::NewRoom;
+use onsale_domain::buyer_limits::BuyerCheck;
+use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::rules::SaleRules;
+use onsale_domain::vault::{Envelope, Tags};
 use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_domain::waiting_room::options::SLOW_CLASS;
+use onsale_domain::waiting_room::pace::{AdmissionPacer, LoadSample};
 use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{Plan, QueueState};
+use onsale_domain::waiting_room::{QueueState, WaitingRoom};
 use onsale_domain::{Feature, Sale};
 
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
-use super::screening::Screening;
+use super::screening::{Admission, Entrance};
 use super::setting::Setting;
 
 const LOBBY_AT_MS: u64 = 1_800_000_000_000;
@@ -28,16 +33,18 @@ const OPEN_AT_MS: u64 = LOBBY_AT_MS + LOBBY_MS;
 const TICK_MS: u64 = 250;
 /// How long one purchase keeps the sale's actor busy.
 const PURCHASE_US: u64 = 20;
-const PASS_TTL_MS: u32 = 600_000;
 const RUN_MAX_MS: u64 = 12 * 3_600_000;
 const OPERATOR: PartnerId = PartnerId(0);
 
-/// When bots use their passes.
+/// How the touts play.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Tactic {
+    /// Bots buy as soon as they are admitted.
     AtOnce,
     /// Bots pose as no-shows, so that more visitors are admitted, and buy once they can take all remaining tickets.
     LieLow,
+    /// Scripts and farms have an inbox for each fake visitor, and buy at once.
+    FakeInboxes,
 }
 
 /// Results, summed over several runs.
@@ -48,8 +55,10 @@ pub struct Tally {
     pub tickets: [u64; 5],
     pub newcomers: Fans,
     pub regulars: Fans,
-    /// Fans who failed a challenge or had no account.
+    /// Fans who could not join.
     pub excluded: u64,
+    /// Fans who waited in the slow lane.
+    pub slowed: u64,
     /// Fans who got a pass and then found too few tickets.
     pub found_no_seats: u64,
     /// The time from the opening to the last purchase.
@@ -73,6 +82,9 @@ struct Simulation<'a> {
     now_ms: u64,
     requests: u64,
     entrants: Vec<Entrant>,
+    /// The key under which each entrant joined, and buys.
+    visitors: Vec<VisitorId>,
+    pass_ttl_ms: u32,
     /// Scheduled purchases: the time of the purchase, the visitor's index, and the time of admission.
     purchases: BinaryHeap<Reverse<(u64, usize, u64)>>,
     tactic: Tactic,
@@ -89,13 +101,9 @@ struct Simulation<'a> {
 /// Simulates one on-sale, and adds its results to `tally`.
 pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &mut Tally) -> anyhow::Result<()> {
     let sections = vec![SectionPlan::General { capacity: crowd.seats, category: 0 }];
-    let rules = SaleRules {
-        buyer_limit: setting.pass_tickets.into(),
-        shared_buyers: setting.shares_buyers,
-        ..SaleRules::default()
-    };
-    let sale = Sale::new(&Venue { sections }, rules, seed, Feature::HIGHEST_LEVEL)?;
-    let entrants = crowd.generate(setting, seed);
+    let sale = Sale::new(&Venue { sections }, SaleRules::default(), seed, Feature::HIGHEST_LEVEL)?;
+    let room = setting.room(LOBBY_AT_MS, OPEN_AT_MS)?;
+    let entrants = crowd.generate(setting, room.pass_tickets.try_into()?, tactic == Tactic::FakeInboxes, seed);
     for fan in entrants.iter().filter(|entrant| entrant.kind == Kind::Fan) {
         tally.fan_group(fan).total += 1;
     }
@@ -103,7 +111,9 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
         sale,
         now_ms: LOBBY_AT_MS,
         requests: 0,
+        visitors: entrants.iter().map(|entrant| VisitorId(entrant.browser)).collect(),
         entrants,
+        pass_ttl_ms: room.pass_ttl_ms,
         purchases: BinaryHeap::new(),
         tactic: if setting.has_room { tactic } else { Tactic::AtOnce },
         lying_low: VecDeque::new(),
@@ -115,8 +125,8 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
         tally,
     };
     if setting.has_room {
-        let lanes = sim.fill_lobby(setting, seed)?;
-        sim.admit(setting, lanes)?;
+        let lanes = sim.fill_lobby(setting, &room, seed)?;
+        sim.admit(lanes)?;
     } else {
         sim.rush();
     }
@@ -139,45 +149,39 @@ impl Simulation<'_> {
     }
 
     /// Fills and shuffles the lobby. Returns the indexes of each lane's visitors, in queue order.
-    fn fill_lobby(&mut self, setting: &Setting, seed: u64) -> anyhow::Result<Vec<VecDeque<usize>>> {
-        let plan = Plan {
-            lobby_at_ms: LOBBY_AT_MS,
-            open_at_ms: OPEN_AT_MS,
-            seed: Seed([seed as u8; 32]),
-            waits_for_beacon: false,
-            pass_ttl_ms: PASS_TTL_MS,
-            pass_tickets: setting.pass_tickets.into(),
-            ceilings: AdmissionLimits::default(),
-            lanes: setting.lanes(),
-        };
-        let mut lanes = vec![VecDeque::new(); plan.lanes.len()];
-        ensure!(self.apply(OPERATOR, Command::OpenRoom(Box::new(plan))), "cannot enable the waiting room");
-        let (mut screening, mut joined) = (Screening::new(), Vec::new());
+    fn fill_lobby(&mut self, setting: &Setting, new: &NewRoom, seed: u64) -> anyhow::Result<Vec<VecDeque<usize>>> {
+        let open = Command::OpenRoom(Box::new(new.plan(Seed([seed as u8; 32]))));
+        let is_enabled = self.apply(OPERATOR, open) && self.apply(OPERATOR, new.fairness([1; 32]));
+        ensure!(is_enabled, "cannot enable the waiting room");
+        let (mut entrance, mut joined) = (Entrance::new(setting, new.is_fair), Vec::new());
         for index in 0..self.entrants.len() {
             let entrant = self.entrants[index];
             let is_fan = entrant.kind == Kind::Fan;
-            let Some(class) = screening.class_of(&entrant, setting) else {
+            let Some(Admission { visitor, class }) = entrance.screen(&entrant) else {
                 self.tally.excluded += u64::from(is_fan);
                 continue;
             };
+            self.tally.slowed += u64::from(is_fan && class == SLOW_CLASS && new.is_fair);
             self.now_ms = LOBBY_AT_MS + entrant.arrival_ms;
-            let join = Command::JoinRoom {
-                visitor: VisitorId(entrant.key),
-                class,
-                // Touts join as a party of one, which is never skipped for lack of seats.
-                party: if is_fan { entrant.tickets } else { 1 },
-            };
-            if self.apply(entrant.shop, join) {
+            // Touts join as a party of one, which is never skipped for lack of seats.
+            let party = if is_fan { entrant.tickets.min(self.pass_tickets()?) } else { 1 };
+            self.apply(entrant.shop, Command::JoinRoom { visitor, class, party });
+            // A person who joins again keeps their place.
+            if self.room()?.visitor_counts().joined > joined.len() as u64 {
+                self.visitors[index] = visitor;
                 joined.push(index);
             }
+        }
+        let limit = self.pass_tickets()?;
+        for entrant in &mut self.entrants {
+            entrant.tickets = entrant.tickets.min(limit);
         }
         self.now_ms = OPEN_AT_MS;
         // This command only advances the sale's clock, which triggers the shuffle. `lines` then has one entry for each
         // visitor, in join order, with their lane and queue position (`place`).
         self.apply(OPERATOR, Command::ExpireHolds);
-        let room = self.sale.room();
-        let room = room.context("the waiting room no longer exists")?;
-        let lines = room.evidence_entries();
+        let room = self.room()?;
+        let (lines, mut lanes) = (room.evidence_entries(), vec![VecDeque::new(); room.plan().lanes.len()]);
         ensure!(lines.len() == joined.len(), "the waiting room contains unexpected visitors");
         let mut places: Vec<_> = lines.iter().zip(joined).collect();
         places.sort_by_key(|(line, _)| line.place);
@@ -187,15 +191,23 @@ impl Simulation<'_> {
         Ok(lanes)
     }
 
+    fn room(&self) -> anyhow::Result<&WaitingRoom> {
+        self.sale.room().context("the waiting room no longer exists")
+    }
+
+    /// Returns the tickets that a pass allows now.
+    fn pass_tickets(&self) -> anyhow::Result<u8> {
+        Ok(self.room()?.plan().pass_tickets.try_into()?)
+    }
+
     /// Admits visitors as the admission actor would, until the event sells out or the queue is empty.
-    fn admit(&mut self, setting: &Setting, mut lanes: Vec<VecDeque<usize>>) -> anyhow::Result<()> {
-        let mut pace = AdmissionPacer::new(AdmissionLimits::default());
+    fn admit(&mut self, mut lanes: Vec<VecDeque<usize>>) -> anyhow::Result<()> {
+        let mut pace = AdmissionPacer::new(self.room()?.plan().ceilings);
         while self.sold < self.seats && self.now_ms < OPEN_AT_MS + RUN_MAX_MS {
             self.wake_bots(false);
             let used = self.buy_until(self.now_ms + TICK_MS);
             self.apply(OPERATOR, Command::ExpireHolds);
-            let room = self.sale.room();
-            let room = room.context("the waiting room no longer exists")?;
+            let room = self.room()?;
             let counts = room.visitor_counts();
             if counts.waiting == 0 {
                 break;
@@ -213,8 +225,8 @@ impl Simulation<'_> {
                 free: self.seats - self.sold,
                 busy: used.len() as u64 * PURCHASE_US / TICK_MS,
                 hold_p99_ms: 10,
-                pass_ttl_ms: PASS_TTL_MS,
-                pass_tickets: setting.pass_tickets.into(),
+                pass_ttl_ms: self.pass_ttl_ms,
+                pass_tickets: room.plan().pass_tickets,
                 let_in_lately: room.recently_admitted(self.now_ms),
             });
             if up_to > counts.released {
@@ -232,7 +244,7 @@ impl Simulation<'_> {
     fn wake_bots(&mut self, is_last_chance: bool) {
         let wakes_all = is_last_chance || self.tickets_lying_low >= self.seats - self.sold;
         while let Some(&(admitted_ms, index)) = self.lying_low.front()
-            && (wakes_all || self.now_ms + 1_000 >= admitted_ms + u64::from(PASS_TTL_MS))
+            && (wakes_all || self.now_ms + 1_000 >= admitted_ms + u64::from(self.pass_ttl_ms))
         {
             self.lying_low.pop_front();
             self.tickets_lying_low -= u64::from(self.entrants[index].tickets);
@@ -244,9 +256,8 @@ impl Simulation<'_> {
     fn find_admitted(&mut self, lane: &mut VecDeque<usize>) {
         let mut skipped = Vec::new();
         while let Some(&index) = lane.front() {
-            let Entrant { key, shop, .. } = self.entrants[index];
             let room = self.sale.room();
-            let status = room.and_then(|room| room.status(VisitorId(key), shop));
+            let status = room.and_then(|room| room.status(self.visitors[index], self.entrants[index].shop));
             match status.map(|status| status.turn) {
                 Some(QueueState::Admitted { .. }) => self.on_admitted(index),
                 // This party was passed over for lack of seats. It keeps its position, but later visitors may have
@@ -282,7 +293,7 @@ impl Simulation<'_> {
             self.purchases.pop();
             self.now_ms = at_ms;
             let entrant = self.entrants[index];
-            let has_bought = self.buy(&entrant);
+            let has_bought = self.buy(&entrant, self.visitors[index]);
             if has_bought {
                 used.push(admitted_ms);
             }
@@ -295,7 +306,8 @@ impl Simulation<'_> {
         used
     }
 
-    fn buy(&mut self, entrant: &Entrant) -> bool {
+    /// Checks out as the shop does, which counts the tickets of each inbox. A fake visitor types an address of its own.
+    fn buy(&mut self, entrant: &Entrant, visitor: VisitorId) -> bool {
         let mut tickets = u64::from(entrant.tickets);
         // A fan needs tickets for the whole party, but a tout takes whatever is left.
         if entrant.kind != Kind::Fan {
@@ -307,7 +319,7 @@ impl Simulation<'_> {
             token: None,
             options: None,
             hold: HoldId(id),
-            buyer: BuyerId(entrant.key),
+            buyer: BuyerId(visitor.0),
             ttl_ms: 0,
             lines: &[HoldLine::General { section: 0, quantity: tickets as u16 }],
             seats: &[],
@@ -318,9 +330,26 @@ impl Simulation<'_> {
             order: OrderId(id),
             payment: PaymentReference::new(b"paid").expect("a short reference"),
         };
-        if !self.apply(entrant.shop, Command::PlaceHold(place)) || !self.apply(entrant.shop, confirm) {
+        let tags = Tags { mail: entrant.inbox, mailbox: entrant.inbox, ..Tags::default() };
+        let contact = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![1], fingerprint: entrant.inbox, tags });
+        let checkout = Service::DescribeBuyer {
+            order: OrderId(id),
+            hold: Some(HoldId(id)),
+            contact: Arc::clone(&contact),
+            holders: Vec::new(),
+            group: 0,
+            check: BuyerCheck::Unverified,
+            is_transfer: false,
+        };
+        if !self.apply(entrant.shop, Command::PlaceHold(place)) {
             return false;
         }
+        if !self.apply(entrant.shop, checkout.into()) || !self.apply(entrant.shop, confirm) {
+            self.apply(entrant.shop, Command::ReleaseHold { hold: HoldId(id) });
+            return false;
+        }
+        let describe = Service::DescribeOrder { order: OrderId(id), contact: Some(contact), referral: String::new() };
+        self.apply(entrant.shop, describe.into());
         self.sold += tickets;
         self.orders += 1;
         self.last_order_ms = self.now_ms;

@@ -1,5 +1,5 @@
 //! Checks the manual's claims about defences against bots and touts, with a simulated crowd of a tenth of the default
-//! size. A setting whose name starts with `+` adds one defence to the previous setting.
+//! size.
 
 use super::people::Kind;
 use super::*;
@@ -16,8 +16,7 @@ const CROWD: Crowd = Crowd {
 };
 
 fn run_once(crowd: &Crowd, name: &str, tactic: Tactic) -> Tally {
-    let settings = setting::all();
-    let setting = settings.iter().find(|it| it.name == name).unwrap();
+    let setting = setting::ALL.iter().find(|it| it.name == name).unwrap();
     let runs = 1;
     simulate(crowd, setting, tactic, runs).unwrap()
 }
@@ -30,19 +29,29 @@ fn bots_take_everything_without_a_waiting_room() {
 }
 
 #[test]
-fn waiting_room_removes_the_advantage_of_speed() {
-    let tally = run_once(&CROWD, "+ 4 tickets per pass", Tactic::AtOnce);
-    // 1,100 touts want four tickets each; some 3,300 fans get in and stay, and want 2.4 each.
-    assert!((0.3..0.42).contains(&tally.touts_share()), "{tally:?}");
+fn default_room_leaves_most_tickets_to_fans_and_excludes_fewer_than_high_demand() {
+    let tally = run_once(&CROWD, "defaults", Tactic::AtOnce);
+    // 1,100 touts want four tickets each; some 3,450 fans sign in and stay, and want 2.45 each.
+    assert!((0.3..0.4).contains(&tally.touts_share()), "{tally:?}");
+    let strict = run_once(&CROWD, "high demand", Tactic::AtOnce);
+    assert!(tally.excluded + tally.slowed <= strict.excluded, "{tally:?}, {strict:?}");
     assert!(tally.fan_share(tally.found_no_seats) < 0.02, "{tally:?}");
-    assert_eq!(tally.share(Kind::Script) + tally.share(Kind::Farm), 0.0);
+    // The slow lane gets one admission in a thousand.
+    assert!(tally.share(Kind::Script) + tally.share(Kind::Farm) < 0.005, "{tally:?}");
     assert_eq!(tally.tickets.iter().sum::<u64>(), 2_000);
+}
+
+#[test]
+fn second_place_at_another_shop_buys_nothing_more() {
+    let touts = Crowd { fans: 1, scripted: 0, farmed: 0, identities: 3, resellers: 0, ..CROWD };
+    let tally = run_once(&touts, "with a second shop", Tactic::AtOnce);
+    assert_eq!(tally.tickets[Kind::Bought as usize], 3 * 8);
 }
 
 #[test]
 fn registered_names_keep_touts_near_their_share_of_persons() {
     for tactic in [Tactic::AtOnce, Tactic::LieLow] {
-        let tally = run_once(&CROWD, "+ names before the draw", tactic);
+        let tally = run_once(&CROWD, "high demand", tactic);
         let ratio = tally.touts_share() / CROWD.touts_share_of_persons();
         assert!((0.8..1.6).contains(&ratio), "{tactic:?}: {tally:?}");
     }
@@ -51,7 +60,7 @@ fn registered_names_keep_touts_near_their_share_of_persons() {
 #[test]
 fn run_ends_when_there_are_more_seats_than_buyers() {
     let few = Crowd { fans: 50, scripted: 0, farmed: 0, identities: 3, resellers: 0, ..CROWD };
-    let tally = run_once(&few, "+ lane for regulars", Tactic::LieLow);
+    let tally = run_once(&few, "high demand", Tactic::LieLow);
     assert_eq!(tally.tickets[Kind::Bought as usize], 3);
     assert_eq!(tally.found_no_seats, 0);
 }

@@ -36,6 +36,7 @@ pub const PASS_TICKETS: u16 = 8;
 const CALL_LIMIT: Duration = Duration::from_secs(90);
 
 /// Visitors of one partner.
+#[derive(Clone)]
 pub struct Crowd {
     pub visitors: Arc<WaitingRoomClient>,
     pub ids: Vec<Id>,
@@ -57,12 +58,13 @@ pub(crate) fn lobby_time(visitors: u64) -> Duration {
 /// Returns the settings of a waiting room that admits at most `per_s` visitors a second.
 pub fn room(visitors: u64, per_s: f64) -> EnableQueue {
     EnableQueue {
+        fair: None,
         high_demand: false,
         lobby_at: time_in(Duration::ZERO),
         opens_at: time_in(lobby_time(visitors)),
         beacon: false,
         pass_ttl_s: PASS_TTL_S,
-        pass_tickets: PASS_TICKETS,
+        pass_tickets: Some(PASS_TICKETS),
         per_minute: Some((per_s * 60.0).ceil() as u32),
         // There is no limit on the number of visitors with an unused pass.
         max_active: None,
@@ -185,20 +187,25 @@ async fn with_timeout<T>(call: impl Future<Output = Result<T, GaveUp>>) -> Resul
     tokio::time::timeout(CALL_LIMIT, call).await.unwrap_or(Err(GaveUp::TimedOut))
 }
 
-/// Compares the acknowledged joins with the waiting room's published evidence.
-pub fn audit(file: &[u8], joined: &[Id]) -> anyhow::Result<Admissions> {
+/// Compares the acknowledged joins with the waiting room's published evidence. That lists aliases, so each visitor is
+/// also looked up by ID.
+pub async fn audit(event: u64, file: &[u8], crowds: &[Crowd]) -> anyhow::Result<Admissions> {
+    let (mut joined, mut lost) = (0, 0);
+    for Crowd { visitors, ids } in crowds {
+        let places = with_timeout(visitors.places(event, ids)).await?;
+        joined += ids.len();
+        lost += places.iter().filter(|place| place.phase() == VisitorPhase::Unknown).count();
+    }
     let evidence: Evidence = serde_json::from_slice(file).context("cannot parse the draw evidence")?;
     let Content { visitors, .. } = &evidence.content;
     let listed: HashSet<&str> = visitors.iter().map(|it| it.visitor.as_str()).collect();
-    let is_lost = |id: &&Id| !listed.contains(hex::encode(id).as_str());
-    let lost = joined.iter().filter(is_lost).count();
     let admitted = visitors.iter().filter(|entry| entry.released_as.is_some());
     Ok(Admissions {
-        visitors: joined.len() as u64,
+        visitors: joined as u64,
         listed: visitors.len() as u64,
         admitted: admitted.count() as u64,
         out_of_order: count_overtakers(visitors),
-        join_lost: lost.max(listed.len().abs_diff(joined.len())) as u64,
+        join_lost: lost.max(listed.len().abs_diff(joined)) as u64,
         passes_spent_twice: 0,
         is_verified: Evidence::verify(file, None).is_ok(),
     })

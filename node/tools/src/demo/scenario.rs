@@ -160,7 +160,6 @@ impl Scenario {
         let leader = self.watch_leader();
         // Fill the waiting room.
         let crowds = self.crowds(&mut rng)?;
-        let joined: Vec<Id> = crowds.iter().flat_map(|crowd| crowd.ids.clone()).collect();
         let party = |id: &Id| Party::for_visitor(&sale.offer, id).tickets();
         let took = queue::join_all(sale.event, &crowds, &party).await?;
         screen.log(&format!(
@@ -174,7 +173,7 @@ impl Scenario {
              {} (unary gRPC)",
             self.per_s, self.cluster.partners[0].name, self.cluster.partners[1].name
         ));
-        let mut admitted = queue::admissions(sale.event, crowds);
+        let mut admitted = queue::admissions(sale.event, crowds.clone());
         let mut buyers = JoinSet::new();
 
         // Each step starts the newly admitted buyers, advances the kills and updates the display. The sale is timed
@@ -240,7 +239,7 @@ impl Scenario {
         settle(&self.api, self.sale.event).await?;
         eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, revenue) = self.audit().await?;
-        let admissions = Admissions { passes_spent_twice, ..self.audit_room(joined).await? };
+        let admissions = Admissions { passes_spent_twice, ..self.audit_room(&crowds).await? };
         let counters: Vec<&RetryStats> = (clients.iter().map(Client::retry_stats))
             .chain(payments.iter().map(|payments| payments.retry_stats()))
             .collect();

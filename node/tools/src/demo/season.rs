@@ -103,17 +103,16 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     let mut rng = StdRng::seed_from_u64(args.seed);
     let visitors = args.visitors.unwrap_or(for_sale * VISITORS_PER_SEAT);
     let admissions_per_s = for_sale as f64 / crowd::PARTY_MEAN / super::target_duration(args).as_secs_f64();
-    let visitor_ids: Vec<_> = (0..visitors).map(|_| rng.random()).collect();
     let (net, key) = (local.net()?, Bearer::new(&partner.key)?);
     let lobby = vec![queue::Crowd {
         visitors: Arc::new(WaitingRoomClient::new(&net, &local.partner_addresses(), key)?),
-        ids: visitor_ids.clone(),
+        ids: (0..visitors).map(|_| rng.random()).collect(),
     }];
     // The waiting room opens the first event. Buyers reach the others only with a hold in the first.
     (events[1..].iter()).try_for_each(|event| api.command(*event, "open"))?;
     api.enable_waiting_room(events[0], &queue::room(visitors, admissions_per_s))?;
     queue::join_all(events[0], &lobby, &crowd::party_size).await?;
-    let admitted = queue::admissions(events[0], lobby);
+    let admitted = queue::admissions(events[0], lobby.clone());
     let kills = run_buyers(args, &mut local, &crowd, admitted, rng).await?;
 
     eprintln!("  Waiting for the last payments ...");
@@ -127,7 +126,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     findings.kills = kills;
     let room = Admissions {
         passes_spent_twice: audit::passes_spent_twice(&replicas.concat(), queue::PASS_TICKETS),
-        ..queue::audit(&api.evidence(events[0])?, &visitor_ids)?
+        ..queue::audit(events[0], &api.evidence(events[0])?, &lobby).await?
     };
     eprintln!("  Refunding some tickets and checking in at two gates per event ...");
     let settlement = Settlement::run(&local, &provider, &crowd, &replicas).await?;

@@ -25,7 +25,7 @@ pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
         head: lane.head,
         waiting: lane.waiting,
         lobby_len: lane.lobby_len,
-        weight: lane.weight.into(),
+        weight: lane.weight,
     });
     Some(pb::Room {
         read_at_ms: now_ms,
@@ -34,6 +34,7 @@ pub fn read(sale: &Sale, now_ms: u64) -> Option<pb::Room> {
         seed: seed.map(|seed| bytes(seed.0)).unwrap_or_default(),
         beacon: beacon.map(bytes).unwrap_or_default(),
         high_demand: options.is_high_demand,
+        slow_lane: room.slow_lane().filter(|_| options.is_fair).map(|lane| lane as u32),
         message: options.message.iter().cloned().collect(),
         ..pb::Room::default()
     })

@@ -61,7 +61,7 @@ function editsOf(zone, { queue, settings }, formData) {
           per_minute,
           high_demand,
           pass_ttl_s: Math.round(Number(formData.minutes) * 60),
-          pass_tickets: Number(formData.tickets),
+          pass_tickets: Number(formData.tickets) || null,
         },
       },
     ];
@@ -139,10 +139,12 @@ const journey = ({ event, zone }, { lobby, opens, pace, minutes, tickets, high_d
       h(
         "strong",
         {},
-        t("terms.room.buys", {
-          minutes: Number(minutes),
-          tickets: Math.min(Number(tickets), high_demand ? 4 : Infinity, event.rules.buyer_limit || Infinity),
-        }),
+        tickets
+          ? t("terms.room.buys", {
+              minutes: Number(minutes),
+              tickets: Math.min(Number(tickets), high_demand ? 4 : Infinity, event.rules.buyer_limit || Infinity),
+            })
+          : t("terms.room.chooses", { minutes: Number(minutes) }),
       ),
     ],
   ]),
@@ -171,7 +173,7 @@ export async function roomForm(page, dates, saved) {
     pace: "",
     high_demand: "",
     minutes: "10",
-    tickets: "8",
+    tickets: "",
   };
   /** @param {string} name */
   const when = (name) =>
@@ -181,13 +183,16 @@ export async function roomForm(page, dates, saved) {
       { type: "datetime-local", required: true, value: first[name], readonly: queue && queue.phase !== "gathering" },
       zone,
     );
-  /** @param {string} name */
-  const fixed = (name) =>
+  /**
+   * @param {string} name
+   * @param {string} [omitted] What the server does if the field is empty. Without it, the field is required.
+   */
+  const fixed = (name, omitted) =>
     input(
       t(`terms.room.${name}`),
       name,
-      { type: "number", min: 1, max: 1000, required: true, value: first[name], readonly: Boolean(queue) },
-      t("terms.room.fixed"),
+      { type: "number", min: 1, max: 1000, required: !omitted, value: first[name], readonly: Boolean(queue) },
+      omitted && !queue ? `${omitted} ${t("terms.room.fixed")}` : t("terms.room.fixed"),
     );
   const form = h(
     "form",
@@ -196,7 +201,7 @@ export async function roomForm(page, dates, saved) {
       when("lobby"),
       when("opens"),
       fixed("minutes"),
-      fixed("tickets"),
+      fixed("tickets", t("terms.room.tickets.omitted")),
       input(t("queue.pace.most"), "pace", { type: "number", min: 1, value: first.pace }, t("queue.pace.hint")),
     ),
     h(

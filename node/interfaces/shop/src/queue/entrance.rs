@@ -1,7 +1,7 @@
 //! The page on which a visitor joins the waiting room. Its public version is cached and cannot identify the visitor.
 //!
-//! The *lobby* is the period before the sale in which visitors can already join. A *high-demand* room requires a
-//! sign-in and the attendees' names, which are *binding*: tickets are sold only to them.
+//! The *lobby* is the period before the sale in which visitors can already join. A fair room prefers a sign-in. A
+//! *high-demand* room requires one, and the attendees' names, which are *binding*: tickets are sold only to them.
 
 use onsale_proto::channel::v1::RoomPhase;
 
@@ -14,6 +14,8 @@ use crate::sign_in;
 /// A page that is opened within this time of the lobby's opening reloads itself when the lobby opens.
 const RELOAD_WITHIN_S: u64 = 6 * 3600;
 const CODE_BYTES_MAX: usize = 64;
+/// The parameter with which a visitor asks to sign in before joining.
+pub(super) const SIGN_IN: &str = "sign_in";
 
 pub(crate) async fn public_page(cx: Context) -> Reply {
     let event_id = cx.id("event")?;
@@ -30,12 +32,28 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
         return cx.redirect(format!("/e/{event_id}"));
     };
     let is_high_demand = overview.room.high_demand;
-    let existing = Entry::from_cookie(&cx, event_id).filter(|entry| entry.is_binding || !is_high_demand);
+    let account = account_key(&cx, &overview);
+    // People who share a computer each have their own place.
+    let is_own = |key: [u8; 16]| account.is_none_or(|it| it == key) || key == join::anonymous_key(&cx, event_id);
+    let existing =
+        Entry::from_cookie(&cx, event_id).filter(|it| (it.is_binding || !is_high_demand) && is_own(it.visitor));
     match existing {
         Some(entry) if !cx.has("place") => cx.redirect(entry.exact_status_path(&cx)),
-        _ if is_high_demand && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
+        _ if (is_high_demand || cx.has(SIGN_IN)) && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
         _ => show(&cx, &overview, true, None).await,
     }
+}
+
+/// Returns the key of the signed-in person, if the room gives each person one place.
+fn account_key(cx: &Context, overview: &Overview) -> Option<[u8; 16]> {
+    join::account_key(cx, overview.event().event_id).filter(|_| overview.prefers_sign_in())
+}
+
+/// Returns the place in the slow lane that this browser took without a sign-in.
+fn slow_place(cx: &Context, overview: &Overview) -> Option<Entry> {
+    let event_id = overview.event().event_id;
+    Entry::from_cookie(cx, event_id)
+        .filter(|it| overview.room.slow_lane == Some(it.lane) && it.visitor == join::anonymous_key(cx, event_id))
 }
 
 fn promo_code(cx: &Context) -> &str {
@@ -58,15 +76,22 @@ pub async fn submit(cx: Context) -> Reply {
     let Some(overview) = Overview::load(&cx, event_id).await? else {
         return cx.redirect(format!("/e/{event_id}"));
     };
-    let parsed = match (overview.room.high_demand, sign_in::email(&cx)) {
-        (true, None) => return to_sign_in(&cx, event_id),
-        (true, Some(email)) => read_named(&cx, &overview, email),
-        (false, _) => read_anonymous(&cx, &overview),
+    let parsed = if overview.room.high_demand {
+        let Some((visitor, email)) = join::account_key(&cx, event_id).zip(sign_in::email(&cx)) else {
+            return to_sign_in(&cx, event_id);
+        };
+        read_named(&cx, &overview, visitor).map(|entry| (entry, email))
+    } else {
+        read_unnamed(&cx, &overview)
     };
     let error = match parsed {
         Err(error) => error,
-        Ok((mut entry, email)) => match join::take_place(&cx, &mut entry, &email).await {
+        Ok((mut entry, email)) => match join::take_place(&cx, &overview, &mut entry, &email).await {
             Ok(()) => {
+                if let Some(earlier) = slow_place(&cx, &overview).filter(|it| it.visitor != entry.visitor) {
+                    // A place that stays behind only expires unused.
+                    _ = Box::pin(join::leave_unless_admitted(&cx, &earlier)).await;
+                }
                 entry.set_cookie(&cx, &overview.room);
                 // Tell the status page if the visitor gave an email address that could not be saved.
                 let query = if email.is_empty() || entry.has_contact { "" } else { "?unsaved=1" };
@@ -92,34 +117,44 @@ pub async fn submit(cx: Context) -> Reply {
     Box::pin(show(&cx, &overview, true, Some(message))).await
 }
 
-/// Builds the entry of a signed-in visitor. All spellings of one mailbox count as the same visitor.
-fn read_named(cx: &Context, overview: &Overview, email: String) -> Result<(Entry, String), Error> {
-    let event_id = overview.event().event_id;
+fn read_named(cx: &Context, overview: &Overview, visitor: [u8; 16]) -> Result<Entry, Error> {
     let guests = names::read(cx, overview.party_max())?;
-    let mailbox = sign_in::mailbox_key(&email);
-    let entry = Entry {
-        event_id,
-        visitor: join::pseudonym(cx, "queue account", event_id, mailbox.as_bytes()),
+    Ok(Entry {
+        event_id: overview.event().event_id,
+        visitor,
         party: guests.len() as u32,
         guests,
         is_binding: true,
         code: promo_code(cx).to_owned(),
         ..Entry::default()
-    };
-    Ok((entry, email))
+    })
 }
 
-fn read_anonymous(cx: &Context, overview: &Overview) -> Result<(Entry, String), Error> {
+/// Returns the entry, and the address for the email at the visitor's turn.
+fn read_unnamed(cx: &Context, overview: &Overview) -> Result<(Entry, String), Error> {
     let event_id = overview.event().event_id;
-    let existing = Entry::from_request(cx, event_id).unwrap_or_else(|| Entry {
+    let (account, anonymous) = (account_key(cx, overview), join::anonymous_key(cx, event_id));
+    // A place from before the room became fair is as good as an account's.
+    let is_kept = |it: &Entry| {
+        account.is_none_or(|key| key == it.visitor) || it.visitor == anonymous && overview.room.slow_lane != Some(it.lane)
+    };
+    let existing = Entry::from_request(cx, event_id).filter(is_kept).unwrap_or_else(|| Entry {
         event_id,
-        visitor: join::anonymous_key(cx, event_id),
+        visitor: account.unwrap_or(anonymous),
         ..Entry::default()
     });
     let party = join::read_party_size(cx, overview.party_max())?;
     let email = if cx.value("email").is_empty() { String::new() } else { join::read_email(cx)? };
-    let entry = Entry { party, is_binding: false, code: promo_code(cx).to_owned(), ..existing };
-    Ok((entry, email))
+    let code = match promo_code(cx) {
+        "" => slow_place(cx, overview).map(|it| it.code).unwrap_or_default(),
+        code => code.to_owned(),
+    };
+    Ok((Entry { party, is_binding: false, code, ..existing }, email))
+}
+
+/// Returns whether the page offers a sign-in, with which the visitor avoids the slow lane.
+fn offers_sign_in(cx: &Context, overview: &Overview, is_private: bool) -> bool {
+    overview.prefers_sign_in() && !overview.room.high_demand && !(is_private && sign_in::email(cx).is_some())
 }
 
 async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option<String>) -> Reply {
@@ -160,12 +195,18 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
                 @if until_lobby_s > 0 {
                     (ui::notice(Tone::Info, cx.tf("queue.join.early", &[("time", &cx.date_time(room.lobby_at_ms, &event.time_zone))])))
                 }
+                @if offers_sign_in(cx, overview, is_private) && !room.closed {
+                    p { (cx.t("queue.join.fair")) }
+                    a.button.primary.wide id="sign-in" href={ (url) (if url.contains('?') { "&" } else { "?" }) (SIGN_IN) "=1" } {
+                        (cx.t("queue.join.sign_in"))
+                    }
+                }
                 @if room.high_demand && !is_private {
                     a.button.primary.wide id="sign-in" href=(url) { (cx.t("queue.join.sign_in")) }
                 } @else if error.is_some() || (until_lobby_s == 0 && (!room.closed || room.high_demand)) {
                     // A cached form cannot identify its visitor, so only a script keeps a double click from taking two places.
                     div.js-only[!is_private] { (cx.form(&url, fields(cx, overview, is_private))) }
-                    @if !is_private { a.button.primary.wide.no-js-only id="to-form" href=(url) { (title) } }
+                    @if !is_private { a.button.wide.no-js-only.primary[!offers_sign_in(cx, overview, false)] id="to-form" href=(url) { (title) } }
                 }
                 @if !is_private && until_lobby_s == 0 { p.small.center { a href=(url) { (cx.t("queue.join.returning")) } } }
             }
@@ -184,7 +225,7 @@ async fn show(cx: &Context, overview: &Overview, is_private: bool, error: Option
 
 fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
     let existing = Entry::from_request(cx, overview.event().event_id).filter(|_| is_private);
-    let max = overview.party_max();
+    let (max, is_second_choice) = (overview.party_max(), offers_sign_in(cx, overview, is_private));
     let email = |label| {
         Field::new(cx, "email", label).kind("email").autocomplete("email").max(254).hint(cx.t("queue.notify.hint"))
     };
@@ -208,8 +249,14 @@ fn fields(cx: &Context, overview: &Overview, is_private: bool) -> Markup {
                 (ui::notice(Tone::Warning, cx.t("queue.waitlist.no_email")))
             }
         }
-        button.button.primary.wide id="join" {
-            @if overview.is_sold_out() { (cx.t("queue.waitlist.title")) } @else { (cx.t("queue.join.title")) }
+        button.button.wide.primary[!is_second_choice] id="join" {
+            @if is_second_choice {
+                (cx.t("queue.join.unverified"))
+            } @else if overview.is_sold_out() {
+                (cx.t("queue.waitlist.title"))
+            } @else {
+                (cx.t("queue.join.title"))
+            }
         }
     }
 }

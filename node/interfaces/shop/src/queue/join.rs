@@ -2,8 +2,9 @@
 
 use onsale_proto::channel::v1::VisitorPhase;
 
-use super::batch;
 use super::entry::Entry;
+use super::overview::Overview;
+use super::{Screening, batch};
 use crate::prelude::*;
 use crate::sign_in;
 
@@ -20,14 +21,22 @@ pub(crate) fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
     pseudonym(cx, "queue visitor", event_id, &cx.buyer())
 }
 
-fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
+/// Returns the key of the signed-in person. All spellings of one inbox count as the same visitor.
+pub(crate) fn account_key(cx: &Context, event_id: u64) -> Option<[u8; 16]> {
+    let mailbox = sign_in::mailbox_key(&sign_in::email(cx)?);
+    Some(pseudonym(cx, "queue account", event_id, mailbox.as_bytes()))
+}
+
+fn request(cx: &Context, overview: &Overview, entry: &Entry, email: &str) -> api::JoinRequest {
+    let screening = Screening::of(overview.prefers_sign_in(), account_key(cx, entry.event_id) == Some(entry.visitor));
     let hash =
         |purpose: &str, source: [u8; 16]| Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source));
     api::JoinRequest {
         event_id: entry.event_id,
         visitor: entry.visitor_key(),
         party_size: entry.party,
-        address_hash: hash("queue address", cx.client_key()),
+        priority_class: screening.priority_class().into(),
+        address_hash: hash("queue address", screening.source(entry.visitor, cx.client_key())),
         device_hash: hash("queue device", cx.buyer()),
         proof_of_work: Bytes::copy_from_slice(cx.value("proof").as_bytes()),
         captcha_token: cx.value("captcha").to_owned(),
@@ -38,8 +47,8 @@ fn request(cx: &Context, entry: &Entry, email: &str) -> api::JoinRequest {
 }
 
 /// Keeps the visitor's place, or takes a new one at the back if their turn is over. `email` may be empty.
-pub(crate) async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
-    let mut request = request(cx, entry, email);
+pub(crate) async fn take_place(cx: &Context, overview: &Overview, entry: &mut Entry, email: &str) -> Result<(), Error> {
+    let mut request = request(cx, overview, entry, email);
     let mut place = batch::join(cx, &request).await?;
     if matches!(place.phase(), VisitorPhase::Served | VisitorPhase::Expired) {
         request.rejoin = true;
@@ -52,7 +61,7 @@ pub(crate) async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> 
     if email.is_empty() {
         return Ok(());
     }
-    match Box::pin(add_contact(cx, entry, email)).await {
+    match Box::pin(add_contact(cx, overview, entry, email)).await {
         Err(Error::Refused(refusal)) if refusal.is("NAMES_DIFFER") => Err(refusal.into()),
         // The join succeeds even if the address was not saved. The waiting page asks for it again.
         _ => Ok(()),
@@ -60,7 +69,7 @@ pub(crate) async fn take_place(cx: &Context, entry: &mut Entry, email: &str) -> 
 }
 
 /// Asks for an email, with a link to this place, when the visitor is admitted.
-pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) -> Result<(), Error> {
+pub(crate) async fn add_contact(cx: &Context, overview: &Overview, entry: &mut Entry, email: &str) -> Result<(), Error> {
     if sign_in::email(cx).as_deref() != Some(email) {
         sign_in::limit_emails(cx, email)?;
     }
@@ -72,7 +81,7 @@ pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) ->
         link = cx.absolute_url(linked.exact_status_path(cx));
     }
     let contact = Some(Box::new(contact(cx, email, link)));
-    cx.call(api::JoinRequest { contact, ..request(cx, entry, email) }).await?;
+    cx.call(api::JoinRequest { contact, ..request(cx, overview, entry, email) }).await?;
     entry.has_contact = true;
     Ok(())
 }
@@ -80,6 +89,14 @@ pub(crate) async fn add_contact(cx: &Context, entry: &mut Entry, email: &str) ->
 pub async fn leave(cx: &Context, entry: &Entry) -> Result<(), Error> {
     cx.call(api::LeaveRequest { event_id: entry.event_id, visitor: entry.visitor_key() }).await?;
     Ok(())
+}
+
+/// Gives up the place that this browser took before it signed in, unless its turn has come.
+pub(crate) async fn leave_unless_admitted(cx: &Context, entry: &Entry) -> Result<(), Error> {
+    match batch::status(cx, entry.event_id, entry.visitor_key()).await?.phase() {
+        VisitorPhase::Admitted | VisitorPhase::Served => Ok(()),
+        _ => leave(cx, entry).await,
+    }
 }
 
 pub fn contact(cx: &Context, email: &str, link: String) -> api::Contact {

@@ -55,6 +55,11 @@ impl Overview {
         self.room.pass_tickets.min(self.sale.tickets_max()).clamp(1, 255)
     }
 
+    /// Returns whether visitors who do not sign in wait in the slow lane.
+    pub fn prefers_sign_in(&self) -> bool {
+        self.room.slow_lane.is_some() && self.sale.offer.sends_email
+    }
+
     pub fn is_sold_out(&self) -> bool {
         self.room.phase() == RoomPhase::SoldOut
     }

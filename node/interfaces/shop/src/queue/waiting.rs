@@ -13,7 +13,7 @@ use serde_json::json;
 use super::entry::Entry;
 use super::overview::Overview;
 use super::position::{EXACT_STATUS_AHEAD_MAX, Position};
-use super::{batch, challenge, join, names};
+use super::{batch, challenge, entrance, join, names};
 use crate::prelude::*;
 use crate::repeats;
 
@@ -144,7 +144,7 @@ pub async fn notify(cx: Context) -> Reply {
         return cx.redirect(visit.entry.exact_status_path(&cx));
     }
     let added = match join::read_email(&cx) {
-        Ok(email) => join::add_contact(&cx, &mut visit.entry, &email).await,
+        Ok(email) => join::add_contact(&cx, &visit.overview, &mut visit.entry, &email).await,
         Err(error) => Err(error),
     };
     match added {
@@ -190,6 +190,7 @@ async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Rep
         (overview.announcement(cx))
         (card)
         @if is_waiting {
+            (fairness_notices(cx, visit))
             (overview.resale_link(cx).await)
             (preparation_forms(cx, visit))
             (overview.price_card(cx))
@@ -299,6 +300,24 @@ fn position_panel(cx: &Context, visit: &QueuedVisitor) -> Markup {
                 value=(position.map_or(0, |it| it.place.saturating_sub(it.ahead))) {}
         }
         div id="reach" hidden[!position.is_some_and(|it| it.is_out_of_reach(room))] { (ui::notice(Tone::Warning, cx.t("queue.out_of_reach"))) }
+    }
+}
+
+/// Tells a visitor that a sign-in would move them ahead, or that their party is larger than a pass now allows.
+fn fairness_notices(cx: &Context, visit: &QueuedVisitor) -> Markup {
+    let (entry, overview, room) = (&visit.entry, &visit.overview, &*visit.overview.room);
+    html! {
+        @if overview.prefers_sign_in() && room.slow_lane == Some(entry.lane) && !room.high_demand && !room.closed {
+            section.card {
+                p { (cx.t("queue.slow")) }
+                a.button.primary.wide id="sign-in" href=(cx.url(format!("/e/{}/queue/join?place=new&{}=1", entry.event_id, entrance::SIGN_IN))) {
+                    (cx.t("queue.join.sign_in"))
+                }
+            }
+        }
+        @if entry.party > room.pass_tickets {
+            (ui::notice(Tone::Warning, cx.tf("queue.scarce", &[("most", &room.pass_tickets)])))
+        }
     }
 }
 

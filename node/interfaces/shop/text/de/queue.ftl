@@ -16,7 +16,9 @@ shop-queue-prices_dearer = Die günstigsten Tickets sind derzeit vergriffen. Noc
 shop-queue-prices_left = Noch verfügbar: { $range }, inkl. Gebühren.
 shop-queue-progress = Fortschritt in der Warteschlange
 shop-queue-refresh = Position aktualisieren
+shop-queue-scarce = Wegen der hohen Nachfrage erhält jede Person jetzt höchstens { $most } Tickets.
 shop-queue-skipped = Für Ihre Personenzahl sind zu wenige Tickets übrig. Werden weitere frei, sind Sie vor allen an der Reihe, die hinter Ihnen stehen.
+shop-queue-slow = Sie stehen in der langsamen Schlange, hinter allen Angemeldeten. Melden Sie sich an, um zu ihnen zu wechseln.
 shop-queue-tickets =
     { $n ->
         [one] { $n } Ticket
@@ -27,6 +29,7 @@ shop-queue-join-title = Jetzt anstellen
 shop-queue-join-again = Erneut anstellen
 shop-queue-join-crowd = Wartende: { $count }
 shop-queue-join-early = Sie können sich ab { $time } (Ortszeit) anstellen.
+shop-queue-join-fair = Melden Sie sich mit Ihrer E-Mail-Adresse an, um die volle Chance zu haben. So erhält jede Person einen Platz, und Bots bleiben hinter Ihnen.
 shop-queue-join-high_demand = Die Tickets sind personalisiert und nicht übertragbar. Jede Person kann sich einmal anstellen und benötigt am Einlass ihren Ausweis.
 shop-queue-join-limit =
     { $n ->
@@ -37,6 +40,7 @@ shop-queue-join-lobby = Wer sich vor Verkaufsbeginn anstellt, erhält eine zufä
 shop-queue-join-open = Der Verkauf hat begonnen. Sie werden am Ende der Warteschlange eingereiht.
 shop-queue-join-returning = Schon in der Warteschlange? Position anzeigen
 shop-queue-join-sign_in = Anmelden und anstellen
+shop-queue-join-unverified = Ohne Anmeldung in die langsame Schlange
 shop-queue-lobby-title = Sie nehmen an der Auslosung teil
 shop-queue-lobby-note = Zum Verkaufsbeginn erhalten Sie eine zufällige Position. Neuladen ändert daran nichts.
 shop-queue-drawing-title = Die Auslosung beginnt gleich

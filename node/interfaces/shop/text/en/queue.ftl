@@ -14,7 +14,9 @@ shop-queue-prices_dearer = The cheapest tickets are not available now. Still ava
 shop-queue-prices_left = Still available: { $range }, including fees.
 shop-queue-progress = Progress in the queue
 shop-queue-refresh = Refresh my place
+shop-queue-scarce = Demand is high, so each buyer can now get at most { $most } tickets.
 shop-queue-skipped = Too few tickets are left for your party. You stay ahead of those behind you if more become available.
+shop-queue-slow = You are in the slow lane, behind the people who have signed in. Sign in to join them.
 shop-queue-tickets =
     { $n ->
         [one] { $n } ticket
@@ -25,6 +27,7 @@ shop-queue-join-title = Join the queue
 shop-queue-join-again = Join again
 shop-queue-join-crowd = People waiting: { $count }
 shop-queue-join-early = You can join from { $time }, venue time.
+shop-queue-join-fair = Sign in with your email address to get a full chance. This gives each person one place, and keeps bots behind you.
 shop-queue-join-high_demand = Tickets are personal and cannot be passed on. Each person can join the queue once, and needs their ID at the door.
 shop-queue-join-limit =
     { $n ->
@@ -35,6 +38,7 @@ shop-queue-join-lobby = Everyone who joins before the sale starts gets a random 
 shop-queue-join-open = The sale has started. You join at the back of the queue.
 shop-queue-join-returning = Already in the queue? Show my place
 shop-queue-join-sign_in = Sign in to join
+shop-queue-join-unverified = Join the slow lane without signing in
 shop-queue-lobby-title = You are in the draw
 shop-queue-lobby-note = You get a random place when the sale starts. Reloading changes nothing.
 shop-queue-drawing-title = The draw is about to start

@@ -16,7 +16,9 @@ shop-queue-prices_dearer = Las entradas más baratas no están disponibles ahora
 shop-queue-prices_left = Aún disponibles: { $range }, gastos incluidos.
 shop-queue-progress = Avance en la cola
 shop-queue-refresh = Actualizar mi puesto
+shop-queue-scarce = Debido a la alta demanda, cada persona puede comprar ahora { $most } entradas como máximo.
 shop-queue-skipped = No quedan entradas suficientes para su grupo. Si se liberan más, mantiene la preferencia sobre quienes van detrás.
+shop-queue-slow = Está en la cola lenta, detrás de quienes han iniciado sesión. Inicie sesión para pasar a su cola.
 shop-queue-tickets =
     { $n ->
         [one] { $n } entrada
@@ -27,6 +29,7 @@ shop-queue-join-title = Entrar en la cola
 shop-queue-join-again = Volver a la cola
 shop-queue-join-crowd = Personas en espera: { $count }
 shop-queue-join-early = Podrá entrar a partir del { $time }, hora del recinto.
+shop-queue-join-fair = Inicie sesión con su correo electrónico para tener todas las opciones. Así cada persona tiene un solo puesto y los bots quedan detrás de usted.
 shop-queue-join-high_demand = Las entradas son nominativas e intransferibles. Cada persona puede entrar en la cola una sola vez y deberá identificarse en el acceso.
 shop-queue-join-limit =
     { $n ->
@@ -37,6 +40,7 @@ shop-queue-join-lobby = Quienes entren antes del inicio de la venta recibirán u
 shop-queue-join-open = La venta ha empezado. Se incorporará al final de la cola.
 shop-queue-join-returning = ¿Ya está en la cola? Ver mi puesto
 shop-queue-join-sign_in = Iniciar sesión para entrar
+shop-queue-join-unverified = Entrar en la cola lenta sin iniciar sesión
 shop-queue-lobby-title = Participa en el sorteo
 shop-queue-lobby-note = Recibirá un puesto al azar cuando empiece la venta. Recargar la página no cambia nada.
 shop-queue-drawing-title = El sorteo está a punto de empezar

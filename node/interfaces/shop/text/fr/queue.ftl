@@ -16,7 +16,9 @@ shop-queue-prices_dearer = Les billets les moins chers sont indisponibles actuel
 shop-queue-prices_left = Encore disponibles : { $range }, frais compris.
 shop-queue-progress = Progression dans la file d’attente
 shop-queue-refresh = Actualiser ma position
+shop-queue-scarce = La demande étant forte, chaque personne peut désormais obtenir { $most } billets au maximum.
 shop-queue-skipped = Il reste trop peu de billets pour votre groupe. Si d’autres se libèrent, vous gardez la priorité sur les personnes derrière vous.
+shop-queue-slow = Vous êtes dans la file lente, derrière les personnes connectées. Connectez-vous pour les rejoindre.
 shop-queue-tickets =
     { $n ->
         [one] { $n } billet
@@ -27,6 +29,7 @@ shop-queue-join-title = Rejoindre la file d’attente
 shop-queue-join-again = Revenir dans la file
 shop-queue-join-crowd = Personnes en attente : { $count }
 shop-queue-join-early = Vous pourrez rejoindre la file à partir du { $time }, heure du lieu.
+shop-queue-join-fair = Connectez-vous avec votre adresse e-mail pour avoir toutes vos chances. Chaque personne a ainsi une seule place, et les robots restent derrière vous.
 shop-queue-join-high_demand = Les billets sont nominatifs et incessibles. Chaque personne ne peut rejoindre la file qu’une fois et doit présenter sa pièce d’identité à l’entrée.
 shop-queue-join-limit =
     { $n ->
@@ -37,6 +40,7 @@ shop-queue-join-lobby = Toutes les personnes arrivées avant l’ouverture de la
 shop-queue-join-open = La vente a commencé. Vous prenez place en fin de file.
 shop-queue-join-returning = Déjà dans la file ? Voir ma position
 shop-queue-join-sign_in = Se connecter pour rejoindre la file
+shop-queue-join-unverified = Rejoindre la file lente sans se connecter
 shop-queue-lobby-title = Vous participez au tirage au sort
 shop-queue-lobby-note = Vous recevrez une position au hasard à l’ouverture de la vente. Actualiser la page n’y change rien.
 shop-queue-drawing-title = Le tirage au sort va commencer

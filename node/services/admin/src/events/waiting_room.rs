@@ -8,25 +8,31 @@
 use bytes::Bytes;
 use onsale_actors::SaleHandle;
 use onsale_actors::sale::RoomReport;
-use onsale_api::operation::{Answer, NewRoom};
+use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{EnableQueue, QueueLane, QueueOptions, QueueSettings};
-use onsale_api::{responses, timestamp};
+use onsale_api::{defaults, responses, timestamp};
 use onsale_audit::waiting_room::Evidence;
 use onsale_auth::pass::{PassKey, PassKeys as _, Purpose, Trust};
 use onsale_auth::secret::random;
 use onsale_cluster::map::{PassKey as StoredKey, TrustPurpose, TrustedKey as StoredTrust};
-use onsale_domain::command::{Command, SetRoom};
+use onsale_domain::Feature;
+use onsale_domain::command::{Command, Service, SetRoom};
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::waiting_room::options::RoomOptions;
 use onsale_domain::waiting_room::pace::AdmissionLimits;
 use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan, RoomPhase};
+use onsale_domain::waiting_room::{LaneRules, RoomPhase};
 use onsale_proto::log::v1::map_change::Change;
+use onsale_units::message;
 use sha2::{Digest as _, Sha256};
 
 use crate::Admin;
 use crate::refusals::{explain_room, internal, room_error, room_not_open, times_error};
+
+/// They distinguish the keys of a call's further commands from its own, in the random bits only.
+const FAIRNESS_STEP: u128 = 0x0545_f491_4f6c_dd1d;
+const OPTIONS_STEP: u128 = 0x1e37_79b9_7f4a_7c15;
 
 impl Admin {
     /// Returns this node's replica if it leads the event, or else a redirect to the leader.
@@ -41,45 +47,13 @@ impl Admin {
 
     pub async fn read_queue(&self, event_id: u64) -> Answer<responses::Queue> {
         let handle = self.leading_replica(event_id)?;
+        // The options come first, so that the report has any lane that they call appended.
+        let options = handle.read(|sale| sale.after_sale_header().room_options.clone()).await;
+        let options = options.map_err(|failure| self.read_failed(failure))?;
         let report = handle.room().await;
         let report = report.map_err(|failure| self.read_failed(failure))?;
         let report = report.ok_or_else(no_room)?;
-        let options = handle.read(|sale| sale.after_sale_header().room_options.clone()).await;
-        let options = options.map_err(|failure| self.read_failed(failure))?;
         Ok(view(event_id, &report, options, &handle))
-    }
-
-    pub async fn open_room(&self, event_id: u64, key: IdempotencyKey, room: NewRoom) -> Answer<responses::Applied> {
-        self.event_entry(event_id)?;
-        let error = room_error(&room, self.now_ms(), &self.zone(event_id));
-        let plan = Plan {
-            lobby_at_ms: room.lobby_at_ms,
-            open_at_ms: room.open_at_ms,
-            seed: self.seed(event_id, key).await?,
-            waits_for_beacon: room.waits_for_beacon,
-            pass_ttl_ms: room.pass_ttl_ms,
-            pass_tickets: room.pass_tickets,
-            ceilings: room.ceilings,
-            lanes: room.lanes,
-        };
-        let open = Command::OpenRoom(Box::new(plan));
-        let applied = explain_room(self.command(event_id, key, open).await, error)?;
-        Box::pin(self.publish_on_opening(event_id)).await?;
-        Ok(applied)
-    }
-
-    /// Opens a waiting room, and then turns on its high-demand mode.
-    pub(crate) async fn open_high_demand_room(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        room: NewRoom,
-    ) -> Answer<responses::Applied> {
-        self.open_room(event_id, key, room).await?;
-        let switch = QueueOptions { high_demand: Some(true), message: None };
-        // The second command's key differs from the call's in its random bits only.
-        let key = IdempotencyKey(key.0 ^ 0x1e37_79b9_7f4a_7c15);
-        self.set_room_options(event_id, key, switch).await
     }
 
     pub async fn enable_room(
@@ -88,15 +62,35 @@ impl Admin {
         key: IdempotencyKey,
         settings: EnableQueue,
     ) -> Answer<responses::Applied> {
-        let warning = settings.warning();
-        let (is_high_demand, room) = (settings.high_demand, settings.into_domain()?);
-        let mut applied = if is_high_demand {
-            self.open_high_demand_room(event_id, key, room).await
-        } else {
-            self.open_room(event_id, key, room).await
-        }?;
+        let (warning, is_high_demand) = (settings.warning(), settings.high_demand);
+        let room = settings.into_domain()?;
+        self.event_entry(event_id)?;
+        if is_high_demand {
+            self.require_buyer_sign_in(event_id)?;
+        }
+        let error = room_error(&room, self.now_ms(), &self.zone(event_id));
+        let open = Command::OpenRoom(Box::new(room.plan(self.seed(event_id, key).await?)));
+        let mut applied = explain_room(self.command(event_id, key, open).await, error)?;
+        // A room from an unfinished upgrade is listed as unsafe afterwards, like any earlier one.
+        if Feature::FairRooms.is_active_at(self.map().log_level()) {
+            let fairness = room.fairness(self.alias_secret(event_id, key).await?);
+            applied.log_index = self.command(event_id, step_key(key, FAIRNESS_STEP), fairness).await?.log_index;
+        }
+        if is_high_demand {
+            let switch = QueueOptions { high_demand: Some(true), ..QueueOptions::default() };
+            applied.log_index = self.set_room_options(event_id, step_key(key, OPTIONS_STEP), switch).await?.log_index;
+        }
+        Box::pin(self.publish_on_opening(event_id)).await?;
         applied.warnings.extend(warning);
         Ok(applied)
+    }
+
+    /// Refuses high demand if its visitors could not sign in, and so could not join.
+    fn require_buyer_sign_in(&self, event_id: u64) -> Answer<()> {
+        if self.dispatcher().sends_sign_ins(&self.event_entry(event_id)?.organiser) {
+            return Ok(());
+        }
+        Err(Problem::bad_request(message!("queue.needs_mail_server")).into())
     }
 
     pub async fn set_room(
@@ -128,12 +122,22 @@ impl Admin {
         options: QueueOptions,
     ) -> Answer<responses::Applied> {
         self.event_entry(event_id)?;
-        // Only high-demand mode needs a secret, from which it derives aliases. Zeros stand for none.
-        let secret = match options.high_demand {
-            Some(true) => self.room_secret("onsale aliases of an event", event_id, key).await?,
-            _ => [0; 32],
-        };
-        self.command(event_id, key, options.into_domain(secret)?).await
+        if options.high_demand == Some(true) {
+            self.require_buyer_sign_in(event_id)?;
+        }
+        let (fair, alias_secret) = (options.fair, self.alias_secret(event_id, key).await?);
+        let set_options = options.into_domain(alias_secret)?;
+        if let Some(is_fair) = fair {
+            self.require_level(Feature::FairRooms.level())?;
+            let handle = self.replica(event_id)?;
+            let report = handle.room().await.map_err(|failure| self.read_failed(failure))?;
+            // Any other size of a pass is the organiser's choice.
+            let is_default = report.ok_or_else(no_room)?.plan.pass_tickets == defaults::PASS_TICKETS;
+            let scarce_pass_tickets = is_default.then_some(defaults::SCARCE_PASS_TICKETS);
+            let fairness = Service::SetRoomFairness { is_fair, scarce_pass_tickets, alias_secret };
+            self.command(event_id, step_key(key, FAIRNESS_STEP), fairness.into()).await?;
+        }
+        self.command(event_id, key, set_options).await
     }
 
     pub async fn move_room(
@@ -213,6 +217,10 @@ impl Admin {
         self.room_secret("onsale lobby seed of an event", event_id, key).await.map(Seed)
     }
 
+    async fn alias_secret(&self, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
+        self.room_secret("onsale aliases of an event", event_id, key).await
+    }
+
     async fn room_secret(&self, purpose: &str, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
         if self.router().pass_keys().is_empty() {
             self.make_pass_key().await?;
@@ -232,6 +240,10 @@ impl Admin {
     }
 }
 
+fn step_key(key: IdempotencyKey, step: u128) -> IdempotencyKey {
+    IdempotencyKey(key.0 ^ step)
+}
+
 fn no_room() -> Problem {
     Problem::rejected(onsale_domain::rejection::Rejection::NoRoom)
 }
@@ -244,6 +256,7 @@ fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleH
     let ended = counts.released.saturating_sub(counts.active);
     let used = ended.saturating_sub(counts.expired);
     let sold_per_s = per_s(rates.sold_per_1000_s());
+    let (listed, appended) = lanes.split_at(lanes.len().saturating_sub(options.has_appended_lane.into()));
     responses::Queue {
         event_id,
         phase: match room.phase {
@@ -283,7 +296,9 @@ fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleH
         hold_ms: plan.ceilings.hold_ms,
         high_demand: options.is_high_demand,
         message: options.message.into_iter().collect(),
-        lanes: lanes.iter().map(|(rules, waiting)| lane(rules, *waiting)).collect(),
+        lanes: listed.iter().map(|(rules, waiting)| lane(rules, *waiting)).collect(),
+        slow_lane_waiting: appended.first().map(|(_, waiting)| *waiting),
+        fair: options.is_fair,
     }
 }
 

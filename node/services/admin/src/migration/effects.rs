@@ -53,6 +53,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
             is_selling(sale) && sale.price_list().is_some_and(|(_, it)| super::empty_conditions::corrected(&it).is_some())
         }),
         ImportMappings => vec![],
+        FairRooms => vec![],
 
         PracticeTransfers => when(|sale, _| {
             let providers = sale.ledger().providers();

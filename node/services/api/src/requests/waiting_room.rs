@@ -11,12 +11,14 @@ use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
 use onsale_domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
 use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::{LANES_MAX, LaneRules};
+use onsale_domain::waiting_room::shuffle::Seed;
+use onsale_domain::waiting_room::{LANES_MAX, LaneRules, Plan};
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{milliseconds, parse_partner_key, parse_unix_ms};
+use crate::defaults;
 use crate::operation::NewRoom;
 use crate::problem::Problem;
 
@@ -37,8 +39,9 @@ pub struct EnableQueue {
     /// How long a pass is valid, in seconds. Defaults to 600. Also accepted as `pass_life_s`, as in responses.
     #[serde(default = "EnableQueue::default_pass_ttl_s", alias = "pass_life_s")]
     pub pass_ttl_s: u32,
-    #[serde(default = "EnableQueue::default_pass_tickets")]
-    pub pass_tickets: u16,
+    /// The tickets that a pass allows. If omitted, that is 8, and in a fair room 4 once tickets are scarce.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pass_tickets: Option<u16>,
     /// The maximum number of visitors admitted per minute. Unlimited if omitted.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub per_minute: Option<u32>,
@@ -53,7 +56,10 @@ pub struct EnableQueue {
     /// Each visitor joins the first matching lane. Empty means one lane for everyone.
     #[serde(default)]
     pub lanes: Vec<QueueLane>,
-    /// Turns on the defences against touts. See `QueueOptions`.
+    /// Defaults to true. See `QueueOptions`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fair: Option<bool>,
+    /// Also requires names and identity documents. See `QueueOptions`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub high_demand: bool,
 }
@@ -74,10 +80,6 @@ pub struct QueueLane {
 impl EnableQueue {
     pub fn default_pass_ttl_s() -> u32 {
         600
-    }
-
-    pub fn default_pass_tickets() -> u16 {
-        8
     }
 
     pub fn default_hold_ms() -> u32 {
@@ -106,7 +108,9 @@ impl EnableQueue {
             open_at_ms,
             waits_for_beacon: self.beacon,
             pass_ttl_ms: milliseconds("pass_ttl_s", self.pass_ttl_s)?,
-            pass_tickets: self.pass_tickets,
+            pass_tickets: self.pass_tickets.unwrap_or(defaults::PASS_TICKETS),
+            scarce_pass_tickets: self.pass_tickets.is_none().then_some(defaults::SCARCE_PASS_TICKETS),
+            is_fair: self.fair.unwrap_or(defaults::ROOM_IS_FAIR),
             ceilings: AdmissionLimits {
                 per_minute: self.per_minute,
                 max_active: self.max_active,
@@ -118,6 +122,25 @@ impl EnableQueue {
 }
 
 impl NewRoom {
+    pub fn plan(&self, seed: Seed) -> Plan {
+        Plan {
+            lobby_at_ms: self.lobby_at_ms,
+            open_at_ms: self.open_at_ms,
+            seed,
+            waits_for_beacon: self.waits_for_beacon,
+            pass_ttl_ms: self.pass_ttl_ms,
+            pass_tickets: self.pass_tickets,
+            ceilings: self.ceilings,
+            lanes: self.lanes.clone(),
+        }
+    }
+
+    /// Returns the command that follows the room's opening. `alias_secret` derives the aliases in its evidence.
+    pub fn fairness(&self, alias_secret: [u8; 32]) -> Command<'static> {
+        let (is_fair, scarce_pass_tickets) = (self.is_fair, self.scarce_pass_tickets);
+        Service::SetRoomFairness { is_fair, scarce_pass_tickets, alias_secret }.into()
+    }
+
     /// Returns an error message if the sale would reject these pass or lane settings.
     pub fn validation_error(&self) -> Option<String> {
         let is_for_all = |lane: &LaneRules| lane.channel.is_none() && lane.class.is_none();
@@ -173,9 +196,12 @@ impl QueueSettings {
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct QueueOptions {
+    /// Sends suspected bots, and visitors who do not sign in, to a slow lane. Without a `buyer_limit`, an inbox gets the
+    /// tickets of one pass. Switching it on also shrinks passes of 8 tickets to 4 once tickets are scarce.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fair: Option<bool>,
     /// Requires a sign-in and names before the draw, and forbids transfers. Switching it on also sets real-name
-    /// tickets, at most four tickets per person, a slow lane for suspected bots and aliases in the evidence.
-    /// It must precede the first visitor.
+    /// tickets and at most four tickets per person. It needs a mail server, and must precede the first visitor.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub high_demand: Option<bool>,
     /// A message to visitors, as plain text of up to 600 bytes by language, such as `en`. An empty object removes it.

@@ -56,6 +56,11 @@ pub struct Queue {
     // The hold latency above which admission slows down.
     pub hold_ms: u32,
     pub lanes: Vec<QueueLaneView>,
+    /// The visitors in the slow lane that a fair room adds to `lanes`. Absent if it has added none.
+    #[serde(default)]
+    pub slow_lane_waiting: Option<u64>,
+    #[serde(default)]
+    pub fair: bool,
     #[serde(default)]
     pub high_demand: bool,
     /// The organiser's message to visitors, by language.

@@ -8,7 +8,6 @@ use crate::demo::audit::{self, Findings, Replica};
 use crate::demo::report::{Admissions, Revenue};
 use crate::demo::takings::{self, PaymentAudit};
 use crate::demo::{HOLD_TTL_S, after_sale, queue};
-use crate::load::call::Id;
 use crate::local::api::{self, Api};
 
 impl Scenario {
@@ -84,10 +83,10 @@ impl Scenario {
     }
 
     /// Checks the waiting room's published evidence against the joins that were acknowledged.
-    pub(super) async fn audit_room(&self, joined: Vec<Id>) -> anyhow::Result<Admissions> {
+    pub(super) async fn audit_room(&self, crowds: &[queue::Crowd]) -> anyhow::Result<Admissions> {
         let (api, event) = (self.api.clone(), self.sale.event);
         let file = api::run_blocking(move || api.evidence(event)).await?;
-        queue::audit(&file, &joined)
+        queue::audit(event, &file, crowds).await
     }
 }
 

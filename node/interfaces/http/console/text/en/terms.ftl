@@ -212,6 +212,7 @@ console-terms-refunds-tiers = Until a deadline
 console-terms-refunds-tiers-hint = In full or in part, in tiers
 console-terms-remove = Remove: { $name }
 console-terms-room-buys = The visitor has { $minutes } minutes to choose tickets, up to { $tickets }.
+console-terms-room-chooses = The visitor has { $minutes } minutes to choose tickets.
 console-terms-room-confirm =
     { $count ->
         [1] The event will go on sale by itself. A waiting room cannot be removed, and the box office cannot sell this event.
@@ -219,7 +220,7 @@ console-terms-room-confirm =
     }
 console-terms-room-draw = The draw gives the visitor position { $position }.
 console-terms-room-fixed = Cannot be changed once the room is enabled.
-console-terms-room-joins = A visitor joins the lobby. Arriving early gives no advantage.
+console-terms-room-joins = A visitor signs in and joins the lobby. Arriving early gives no advantage.
 console-terms-room-joins-named = A visitor signs in, names each guest and joins the lobby.
 console-terms-room-late = The sale would open after the performance starts. Choose an earlier time.
 console-terms-room-minutes = Minutes to choose seats
@@ -232,6 +233,7 @@ console-terms-room-position = Try another position
 console-terms-room-short = If everybody ahead buys two tickets, the { $seats } available seats are gone before this visitor's turn.
 console-terms-room-soon = As soon as those ahead have been served
 console-terms-room-tickets = Tickets per visitor
+console-terms-room-tickets-omitted = Leave it empty for eight, or four once tickets are scarce.
 console-terms-room-wait = About { $time } later, at the earliest
 console-terms-room-window = The sales window opens later, so visitors could not buy yet. Give both the same time.
 console-terms-rule-name-fixed = Fixed, because its use is counted by this name.

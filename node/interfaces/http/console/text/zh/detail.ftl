@@ -374,6 +374,7 @@ console-detail-questions-twice = “{ $text }”重复出现
 console-detail-questions-unknown = 活动没有这个问题。请重新加载问题
 console-detail-questions-yes_no = “{ $name }”的回答必须为“是”或“否”
 console-detail-queue-simulate = 请先开售或开放等候室，再模拟购票。
+console-detail-queue-needs_mail_server = 热门场次模式需要邮件服务器，因为访客须先通过邮件登录才能排队。请先设置邮件服务器。
 console-detail-refund-changed = 金额已发生变化。请核对新金额后重试
 console-detail-refund-exchange = 按活动规则，这些门票目前不可换。经理可以特批
 console-detail-refund-many = 一次最多可将 { $most } 张票换到其他场次。请减少数量

@@ -200,6 +200,7 @@ console-terms-refunds-tiers = 限时可退
 console-terms-refunds-tiers-hint = 按梯度全额或部分退款
 console-terms-remove = 删除：{ $name }
 console-terms-room-buys = 访客有 { $minutes } 分钟选票，最多 { $tickets } 张。
+console-terms-room-chooses = 访客有 { $minutes } 分钟选票。
 console-terms-room-confirm =
     { $count ->
         [1] 活动将自动开售。等候室启用后无法移除，售票处也不能销售此活动。
@@ -207,7 +208,7 @@ console-terms-room-confirm =
     }
 console-terms-room-draw = 抽签后，访客排在第 { $position } 位。
 console-terms-room-fixed = 等候室启用后不能修改。
-console-terms-room-joins = 访客进入大厅。早到不会获得优势。
+console-terms-room-joins = 访客登录并进入大厅。早到不会获得优势。
 console-terms-room-joins-named = 访客登录并填写每位观众的姓名，然后进入大厅。
 console-terms-room-late = 开售时间晚于开场时间。请选择更早的时间。
 console-terms-room-minutes = 选座时间（分钟）
@@ -220,6 +221,7 @@ console-terms-room-position = 试算其他排位
 console-terms-room-short = 如果前面的人每人购买两张，{ $seats } 个可售座位将在轮到该访客前售完。
 console-terms-room-soon = 前面的访客购票后
 console-terms-room-tickets = 每位访客限购
+console-terms-room-tickets-omitted = 留空则为八张，门票紧张时为四张。
 console-terms-room-wait = 最早约 { $time }后
 console-terms-room-window = 销售时段的开售时间更晚，访客届时还不能购票。请将两者设为同一时间。
 console-terms-rule-name-fixed = 使用情况按此名称统计，因此不能修改。

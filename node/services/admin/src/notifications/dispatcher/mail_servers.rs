@@ -90,6 +90,11 @@ impl Dispatcher {
         self.destination(name, owner).ok()
     }
 
+    /// Returns whether an organiser's buyers can get the email with which they sign in.
+    pub(crate) fn sends_sign_ins(&self, organiser: &str) -> bool {
+        self.sign_in_destination(organiser).is_some()
+    }
+
     /// Lists the mail servers at which this node's latest attempts have failed. A rejected address does not count.
     pub(crate) fn failing_mail_servers(&self) -> Vec<String> {
         let cache = lock(&self.stored_servers);

@@ -1,0 +1,85 @@
+//! Tests a fair room: its slow lane, its smaller passes, and the aliases that every new room has.
+
+use onsale_domain::command::SetRoom;
+use onsale_domain::waiting_room::options::SLOW_CLASS;
+
+use super::*;
+
+fn set_fairness(shop: &mut Shop, is_fair: bool) {
+    shop.run(Service::SetRoomFairness { is_fair, scarce_pass_tickets: Some(4), alias_secret: [3; 32] });
+}
+
+fn arrive(shop: &mut Shop, visitor: u128, class: u8) {
+    shop.run(Command::JoinRoom { visitor: VisitorId(visitor), class, party: 1 });
+}
+
+fn weights(sale: &Sale) -> Vec<u32> {
+    sale.room().unwrap().progress().map(|lane| lane.weight).collect()
+}
+
+#[test]
+fn slow_lane_waits_behind_later_visitors_also_after_a_snapshot() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    set_fairness(shop, true);
+    arrive(shop, 1, SLOW_CLASS);
+    shop.now_ms += 1;
+    (2..5).for_each(|visitor| arrive(shop, visitor, 0));
+    shop.sale = Sale::restore(shop.sale.export()).unwrap();
+    assert!(matches!(status(shop).turn, QueueState::Waiting { ahead: 0, before: 3, .. }));
+    admit(shop);
+    assert_eq!(shop.sale.room().unwrap().admitted_visitors(), [1, 2, 3, 0]);
+}
+
+#[test]
+fn open_room_becomes_fair_and_keeps_its_visitors_and_weights() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    arrive(shop, 1, 0);
+    shop.now_ms += 1;
+    set_fairness(shop, true);
+    arrive(shop, 2, SLOW_CLASS);
+    let ceilings = Default::default();
+    shop.run(Command::SetRoom(SetRoom { is_paused: false, is_closed: false, ceilings, weights: &[2] }));
+    admit(shop);
+
+    let room = shop.sale.room().unwrap();
+    assert_eq!(room.admitted_visitors(), [0, 1]);
+    shuffle::verify(&room.evidence(), &room.evidence_entries()).unwrap();
+    let restored = Sale::restore(shop.sale.export()).unwrap();
+    assert_eq!(restored.room().unwrap().evidence(), room.evidence());
+    assert_eq!([weights(&shop.sale), weights(&restored)], [[2_000, 1], [2_000, 1]]);
+}
+
+#[test]
+fn passes_shrink_once_visitors_compete_for_the_tickets() {
+    for (is_fair, expected) in [(true, [8, 4]), (false, [8, 8])] {
+        // The event has six places.
+        let shop = &mut with_lobby(NEWEST_LEVEL);
+        set_fairness(shop, is_fair);
+        let tickets = [1, 2].map(|visitor| {
+            arrive(shop, visitor, 0);
+            shop.sale.room().unwrap().plan().pass_tickets
+        });
+        assert_eq!(tickets, expected);
+    }
+}
+
+#[test]
+fn evidence_lists_aliases_even_without_fairness() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    set_fairness(shop, false);
+    arrive(shop, ADA.0, 0);
+    admit(shop);
+    let room = shop.sale.room().unwrap();
+    let lines = room.evidence_entries();
+    shuffle::verify(&room.evidence(), &lines).unwrap();
+    assert_ne!(lines[0].visitor, ADA);
+}
+
+#[test]
+fn high_demand_keeps_the_slow_lane_of_a_fair_room() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    set_fairness(shop, true);
+    set_high_demand(shop, true).unwrap();
+    arrive(shop, ADA.0, SLOW_CLASS);
+    assert_eq!((weights(&shop.sale), status(shop).lane), (vec![1_000, 1], 1));
+}
