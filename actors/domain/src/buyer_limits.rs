@@ -6,6 +6,7 @@
 mod awaited;
 mod claims;
 mod erased;
+mod unverified;
 
 use crate::change::Change;
 use crate::hold::Hold;
@@ -74,7 +75,7 @@ impl Sale {
     }
 
     /// Returns whether any limit counts an inbox's paid orders.
-    pub(crate) fn limits_inboxes(&self) -> bool {
+    pub fn limits_inboxes(&self) -> bool {
         self.inbox_limit() > 0 || self.has_discounts_per_buyer()
     }
 
@@ -105,7 +106,7 @@ impl Sale {
         }
         let mut others = self.claims_beside(&new, partner, inbox);
         if check != BuyerCheck::Unverified {
-            others.retain(|it| it.standing != Standing::Readdressed);
+            others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_strangers(it, inbox));
         }
         let (mut displaced, mut needs_consent) = (Vec::new(), false);
         while let Err(limit) = self.check_claim(&new, &others) {
@@ -157,7 +158,7 @@ impl Sale {
     pub(crate) fn used_discounts(&self, hold: &Hold, inbox: Inbox) -> Vec<u8> {
         let new = self.hold_claim(OrderId(0), hold);
         let mut others = self.claims_beside(&new, hold.partner, inbox);
-        others.retain(|it| it.standing == Standing::Firm);
+        others.retain(|it| it.standing == Standing::Firm && !self.may_be_strangers(it, inbox));
         new.used_up(&others).collect()
     }
 

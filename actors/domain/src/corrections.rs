@@ -13,9 +13,11 @@ pub struct Corrections {
     pub(crate) unpaid: BTreeMap<OrderId, u32>,
     /// The orders that the owner of their address has reported as somebody else's.
     pub(crate) disowned: BTreeSet<OrderId>,
+    /// The purchases that count against a limit under an address that was only typed.
+    pub(crate) unverified: BTreeSet<OrderId>,
 }
 
-stored!(Corrections: unpaid disowned);
+stored!(Corrections: [721 bounded: 1 unverified] unpaid disowned);
 
 impl Sale {
     /// Returns how often an order's email address has changed. Links that were sent before a change are invalid.
@@ -54,6 +56,7 @@ impl Sale {
     pub fn reinstate_corrections(&mut self, recorded: &Corrections, orders: &BTreeSet<OrderId>) {
         let own = self.corrections_mut();
         own.disowned.extend(recorded.disowned.intersection(orders));
+        own.unverified.extend(recorded.unverified.intersection(orders));
         own.unpaid.extend(recorded.unpaid.iter().filter(|(order, _)| orders.contains(order)));
     }
 

@@ -49,10 +49,15 @@ check(
       await pay(page);
     }
     const alias = "limit+2@xn--mnchen-3ya.test";
-    await hold(page, picker, 1);
+    await hold(page, picker, 2);
     await order(page, alias);
+    // The order under the other spelling may be a stranger's, so it stops only those who have not signed in.
     await signIn(page, cluster, alias);
     await page.click("#pay");
+    await page.waitForURL(/\/pay\?/);
+    await pay(page);
+    await hold(page, picker, 1);
+    await order(page, alias);
     await page.getByText(text("refusal.LIMIT_PER_BUYER")).waitFor();
   },
   english,

@@ -79,6 +79,8 @@ impl Sale {
         if old.envelope.tags.mail != contact.tags.mail {
             self.drop_earlier_attempts(order, old.origin, old.envelope.tags.mail);
             self.corrections_mut().disowned.remove(&order);
+            // Staff check whose order it is, but a buyer can type anybody's address.
+            self.note_verification(order, correction.by_staff);
             if seller.is_some() {
                 self.change_after_sale_record(order, |record| record.email_changes = email_changes);
             } else {

@@ -33,6 +33,7 @@ impl Sale {
         if let Some(number) = stored {
             self.vault.count_under(number, CAPPED);
         }
+        self.note_verification(order, check != BuyerCheck::Unverified);
         self.extensions.erased_buyers.get_or_insert_default();
         for unpaid in displaced {
             self.displace(partner, unpaid, changes);

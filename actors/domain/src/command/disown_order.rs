@@ -1,6 +1,7 @@
 //! `DisownOrder`: records that the owner of an order's email address did not place it, or withdraws that report.
 //!
-//! The order keeps its tickets and still counts towards limits. Otherwise touts would report their own orders.
+//! The order keeps its tickets. It stops counting towards the owner's limits only if its address was unverified,
+//! because touts would otherwise report their own orders.
 
 use super::service::{SeatsResult, no_seats};
 use crate::ids::OrderId;

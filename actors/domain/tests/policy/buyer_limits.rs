@@ -10,7 +10,7 @@ use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection::{self, *};
 use onsale_domain::vault::Envelope;
-use onsale_domain::{Payment, PaymentNote};
+use onsale_domain::{Payment, PaymentNote, Sale};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge};
 use crate::policy::vault::envelope;
@@ -32,7 +32,10 @@ fn shop(buyer_limit: u32, rule: &str) -> Shop {
 }
 
 fn contact(name: &str) -> Arc<Envelope> {
-    envelope(name, |tags, tag| (tags.mail, tags.mailbox) = (tag, tag / 2))
+    let inbox = envelope(name.split('+').next().unwrap(), |tags, tag| tags.mailbox = tag / 2);
+    let mut contact = envelope(name, |tags, tag| tags.mail = tag);
+    Arc::make_mut(&mut contact).tags.mailbox = inbox.tags.mailbox;
+    contact
 }
 
 fn hold(shop: &mut Shop, quantity: u16) -> HoldId {
@@ -100,6 +103,30 @@ fn owner_replaces_a_strangers_unpaid_order() {
         buy(shop, 2, "ada", ReplaceUnpaid).unwrap();
         assert!(shop.sale.hold(strangers).is_none());
     }
+}
+
+#[test]
+fn strangers_order_under_an_alias_spares_the_verified_owner() {
+    let shop = &mut shop(2, "rule = { id = 'first', kind = 'percent', off = 50, uses_per_buyer = 1 }");
+    buy(shop, 2, "ada+1", Unverified).unwrap();
+    shop.sale = Sale::restore(shop.sale.export()).unwrap();
+    assert_eq!(buy(shop, 1, "ada+2", Unverified), Err(AddressUnverified));
+    buy(shop, 2, "ada", Verified).unwrap();
+    // A verified order counts under every spelling.
+    assert_eq!(buy(shop, 1, "ada+2", Verified), Err(LimitPerBuyer { limit: 2, already: 2 }));
+}
+
+#[test]
+fn reported_order_stops_counting_only_if_it_was_unverified() {
+    let shop = &mut shop(2, "");
+    let full = Err(LimitPerBuyer { limit: 2, already: 2 });
+    let report = |order| Service::DisownOrder { order, contact: contact("ada").fingerprint(), is_disowned: true };
+    let strangers = buy(shop, 2, "ada", Unverified).unwrap();
+    assert_eq!(buy(shop, 2, "ada", Verified), full);
+    shop.run(report(strangers));
+    let own = buy(shop, 2, "ada", Verified).unwrap();
+    shop.run(report(own));
+    assert_eq!(buy(shop, 2, "ada", Verified), full);
 }
 
 #[test]

@@ -136,7 +136,8 @@ fn read_unnamed(cx: &Context, overview: &Overview) -> Result<(Entry, String), Er
     let (account, anonymous) = (account_key(cx, overview), join::anonymous_key(cx, event_id));
     // A place from before the room became fair is as good as an account's.
     let is_kept = |it: &Entry| {
-        account.is_none_or(|key| key == it.visitor) || it.visitor == anonymous && overview.room.slow_lane != Some(it.lane)
+        account.is_none_or(|key| key == it.visitor)
+            || it.visitor == anonymous && overview.room.slow_lane != Some(it.lane)
     };
     let existing = Entry::from_request(cx, event_id).filter(is_kept).unwrap_or_else(|| Entry {
         event_id,

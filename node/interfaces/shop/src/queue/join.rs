@@ -69,7 +69,12 @@ pub(crate) async fn take_place(cx: &Context, overview: &Overview, entry: &mut En
 }
 
 /// Asks for an email, with a link to this place, when the visitor is admitted.
-pub(crate) async fn add_contact(cx: &Context, overview: &Overview, entry: &mut Entry, email: &str) -> Result<(), Error> {
+pub(crate) async fn add_contact(
+    cx: &Context,
+    overview: &Overview,
+    entry: &mut Entry,
+    email: &str,
+) -> Result<(), Error> {
     if sign_in::email(cx).as_deref() != Some(email) {
         sign_in::limit_emails(cx, email)?;
     }

@@ -54,6 +54,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         ImportMappings => vec![],
         FairRooms => vec![],
+        UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
 
         PracticeTransfers => when(|sale, _| {
             let providers = sale.ledger().providers();
