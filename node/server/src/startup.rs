@@ -279,6 +279,7 @@ impl Running {
 
         // Start the storefront. Joining a cluster continues in the background.
         let host = embedded::Node {
+            has_https: config.https.enabled,
             admin: Arc::clone(&admin),
             cluster: cluster.clone(),
             in_process,

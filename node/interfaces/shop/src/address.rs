@@ -82,6 +82,22 @@ mod tests {
     use super::*;
 
     #[test]
+    fn published_shop_tells_apart_the_buyers_behind_a_local_proxy() {
+        let mut headers = HeaderMap::new();
+        headers.insert("x-forwarded-for", "192.0.2.9".try_into().unwrap());
+        for (url, peer, expected) in [
+            ("https://tickets.example", "127.0.0.1", "192.0.2.9"),
+            ("https://tickets.example", "::1", "192.0.2.9"),
+            ("https://tickets.example", "192.0.2.1", "192.0.2.1"),
+            ("http://127.0.0.1:7600", "127.0.0.1", "127.0.0.1"),
+        ] {
+            let mut config = Config { public_url: url.into(), ..Config::default() };
+            config.trust_local_proxy();
+            assert_eq!(client(peer.parse().unwrap(), &headers, &config.trusted_proxies).to_string(), expected);
+        }
+    }
+
+    #[test]
     fn only_trusted_proxies_name_the_client() {
         for (peer, forwarded, expected) in [
             ("192.0.2.1", "192.0.2.9", "192.0.2.1"),

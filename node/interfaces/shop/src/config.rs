@@ -1,5 +1,7 @@
 //! The settings of one shop instance. The program that runs the shop reads them from its own configuration.
 
+use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
+
 use ipnet::IpNet;
 use tonic::transport::Channel;
 
@@ -27,7 +29,15 @@ impl Config {
     pub fn is_published(&self) -> bool {
         let url: hyper::Uri = self.public_url.parse().unwrap_or_default();
         let host = url.host().unwrap_or_default().trim_matches(['[', ']']);
-        host != "localhost" && !host.parse().is_ok_and(|ip: std::net::IpAddr| ip.is_loopback())
+        host != "localhost" && !host.parse().is_ok_and(|ip: IpAddr| ip.is_loopback())
+    }
+
+    /// Trusts a proxy on this machine if none is listed. Buyers of a published shop come over loopback only through one.
+    pub fn trust_local_proxy(&mut self) {
+        if self.trusted_proxies.is_empty() && self.is_published() {
+            let local: [IpAddr; 2] = [Ipv4Addr::LOCALHOST.into(), Ipv6Addr::LOCALHOST.into()];
+            self.trusted_proxies = local.map(IpNet::from).into();
+        }
     }
 }
 

@@ -193,7 +193,9 @@ impl Server {
     }
 
     fn warn_of_unknown_proxy(&self, head: &Parts, peer: IpAddr) {
-        if self.shop().config().trusted_proxies.is_empty()
+        let proxies = &self.shop().config().trusted_proxies;
+        if proxies.iter().all(|it| it.addr().is_loopback())
+            && !address::is_trusted(peer, proxies)
             && head.headers.contains_key("x-forwarded-for")
             // The rehearsal sends this header itself.
             && !head.uri.path().ends_with("/forged")

@@ -86,7 +86,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             setting.clone_from(option);
         }
     }
-    let settings = section.settings()?;
+    let mut settings = section.settings()?;
+    settings.trust_local_proxy();
     ensure!(
         !settings.api_key.is_empty(),
         "the shop needs an API key. Create one with `onsale ctl keys add --partner 60000`, and set ONSALE_SHOP_KEY"

@@ -45,6 +45,8 @@ pub struct Node {
     pub stopping: watch::Receiver<bool>,
     /// Receives the shop while it runs, for the built-in HTTPS.
     pub running: watch::Sender<Option<Server>>,
+    /// With the built-in HTTPS, buyers need no proxy to reach the shop.
+    pub has_https: bool,
 }
 
 /// Binds the shop's port, prints its URL, and runs it until the node shuts down.
@@ -65,6 +67,9 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     };
     clock.install();
     let mut settings = config.settings()?;
+    if !node.has_https {
+        settings.trust_local_proxy();
+    }
     let Some((listener, address)) = bind(config)? else {
         tracing::warn!("the shop is not running, because its port is in use. Set shop.address");
         return Ok(());
