@@ -4,11 +4,13 @@ use std::collections::BTreeSet;
 
 use super::{Claim, Inbox};
 use crate::change::SeatState;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::orders::Payments;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::till::HOUSE_BOX_OFFICE;
 use crate::vault::Tag;
 
 /// In `VaultEntry::counted`, marks the contact of a checkout whose partner asked for the limits. It is no address.
@@ -22,8 +24,8 @@ impl Sale {
     pub fn awaited_places_at_cap(&self) -> u32 {
         let (awaited, max) = (self.awaited_places(), self.awaited_places_max());
         let large_order = self.awaited_per_buyer().min(max.div_ceil(2));
-        let is_capped =
-            self.vault.order_count_for_address(CAPPED) > 0 && self.options().limits.awaited_percent != Some(100);
+        let is_capped = (self.has(Feature::PartnersAwaitedCap) || self.vault.order_count_for_address(CAPPED) > 0)
+            && self.options().limits.awaited_percent != Some(100);
         if is_capped && awaited.saturating_add(large_order) > max { awaited } else { 0 }
     }
 
@@ -31,7 +33,9 @@ impl Sale {
     pub(crate) fn may_wait(&self, order: OrderId, hold: &Hold) -> bool {
         let mut entries = self.vault.checkouts(order..=order);
         let Some((_, _, contact)) = entries.find(|(_, _, it)| it.counted.contains(&CAPPED)) else {
-            return true;
+            // The box office's staff decide for themselves.
+            let is_exempt = !self.has(Feature::PartnersAwaitedCap) || hold.partner == HOUSE_BOX_OFFICE;
+            return is_exempt || self.has_room_to_wait(hold);
         };
         let new = Claim { is_awaited: true, ..self.hold_claim(order, hold) };
         let mut others = self.claims_beside(&new, hold.partner, Inbox::from(&contact.envelope.tags));

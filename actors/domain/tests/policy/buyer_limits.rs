@@ -210,10 +210,15 @@ fn awaited_seats_are_capped_by_person_and_by_event() {
     assert_eq!(shop.sale.awaited_places_at_cap(), 12);
     assert_eq!(order(shop, 1, "ed", Verified, TRANSFER), Err(TransferLimit { max: 0 }));
     buy(shop, 11, "ada", Unverified).unwrap();
+}
 
-    // A partner that does not ask for the limits sells as before.
-    let unchecked = hold(shop, 20);
-    start(shop, unchecked, TRANSFER).unwrap();
+#[test]
+fn partner_that_asks_for_no_limits_stays_within_the_events_cap() {
+    let shop = &mut shop(0, "");
+    let [first, second] = [12, 1].map(|quantity| hold(shop, quantity));
+    start(shop, first, TRANSFER).unwrap();
+    assert_eq!(start(shop, second, TRANSFER), Err(BankTransferNotOffered));
+    start(shop, second, CARD).unwrap();
 }
 
 #[test]

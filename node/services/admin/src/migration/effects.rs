@@ -54,6 +54,9 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         ImportMappings => vec![],
         FairRooms => vec![],
+        PartnersAwaitedCap => when(|sale, _| {
+            is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)
+        }),
         UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
 
         PracticeTransfers => when(|sale, _| {
