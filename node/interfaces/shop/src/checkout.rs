@@ -14,6 +14,7 @@ mod change;
 mod cookie;
 mod details;
 mod earlier;
+mod extension;
 mod form;
 mod group;
 mod holding;

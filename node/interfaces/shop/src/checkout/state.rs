@@ -217,16 +217,8 @@ impl HeldBasket {
         self.hold.deadline_ms.saturating_sub(self.hold.now_ms)
     }
 
-    /// Returns the time that one extension adds: a tenth of the total extension that the event allows, within fixed
-    /// bounds.
     pub(crate) fn extension_ms(&self) -> u64 {
-        // The engine measures the new TTL from when the call arrives, so stay short of the latest allowed deadline.
-        const MARGIN_MS: u64 = 5_000;
-        let offer = &self.sale.offer;
-        let step_ms = (offer.hold_life_max_ms.saturating_sub(offer.hold_ttl_ms) / 10).clamp(20_000, 600_000);
-        let latest_ms = self.hold.latest_deadline_ms;
-        let room_ms = latest_ms.saturating_sub(self.hold.deadline_ms);
-        if room_ms < 2 * MARGIN_MS { 0 } else { (room_ms - MARGIN_MS).min(step_ms.into()) }
+        super::extension::step_ms(&self.sale.offer, &self.hold)
     }
 }
 
