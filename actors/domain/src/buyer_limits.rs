@@ -9,6 +9,7 @@ mod erased;
 mod unverified;
 
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
 use crate::orders::Stage;
@@ -124,6 +125,31 @@ impl Sale {
             return Err(Rejection::UnpaidOrders);
         }
         Ok(displaced)
+    }
+
+    /// Checks a resale's buyer again. It has no hold, so concurrent ones do not see each other in `check_buyer`.
+    pub(crate) fn check_resale_buyer(
+        &self,
+        (partner, channel): (PartnerId, ChannelId),
+        order: OrderId,
+    ) -> Result<(), Rejection> {
+        let Some(inbox) = self.checked_inbox(order).filter(|_| self.has(Feature::ResalesWithinLimit)) else {
+            return Ok(());
+        };
+        let new = Claim::resale(order, channel);
+        let mut others = self.claims_beside(&new, partner, inbox);
+        others.retain(|it| it.standing != Standing::Expired);
+        if self.extensions.corrections.unverified.contains(&order) {
+            return self.check_claim(&new, &others).map_err(|_| Rejection::AddressUnverified);
+        }
+        others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_strangers(it, inbox));
+        self.check_claim(&new, &others)
+    }
+
+    /// Returns the inbox of a checkout whose partner asked for the limits.
+    fn checked_inbox(&self, order: OrderId) -> Option<Inbox> {
+        let (_, _, contact) = self.vault.checkouts(order..=order).find(|(_, _, it)| it.counted.contains(&CAPPED))?;
+        Some(Inbox::from(&contact.envelope.tags))
     }
 
     /// Checks that a buyer may put an order under this address. `hold` is that of an unpaid order.

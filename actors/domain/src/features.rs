@@ -156,6 +156,7 @@ features! {
     5 ImportMappings "Undoing an import forgets the saved mapping of its columns.";
     5 UnverifiedOrders "An order under a typed address does not use up the limits of the inbox's verified owner.";
     5 PartnersAwaitedCap "The event's cap on awaited payments applies to every partner except the box office.";
+    5 ResalesWithinLimit "Resales that a buyer starts at the same time cannot exceed the ticket limit.";
     5 FairRooms "A new waiting room has a slow lane, one limit for each inbox, and aliases in its evidence.";
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Claim, Inbox};
+use super::Claim;
 use crate::change::SeatState;
 use crate::features::Feature;
 use crate::hold::Hold;
@@ -31,14 +31,13 @@ impl Sale {
 
     /// Returns whether the caps let a hold start to wait. Concurrent checkouts may all have passed `check_buyer`.
     pub(crate) fn may_wait(&self, order: OrderId, hold: &Hold) -> bool {
-        let mut entries = self.vault.checkouts(order..=order);
-        let Some((_, _, contact)) = entries.find(|(_, _, it)| it.counted.contains(&CAPPED)) else {
+        let Some(inbox) = self.checked_inbox(order) else {
             // The box office's staff decide for themselves.
             let is_exempt = !self.has(Feature::PartnersAwaitedCap) || hold.partner == HOUSE_BOX_OFFICE;
             return is_exempt || self.has_room_to_wait(hold);
         };
         let new = Claim { is_awaited: true, ..self.hold_claim(order, hold) };
-        let mut others = self.claims_beside(&new, hold.partner, Inbox::from(&contact.envelope.tags));
+        let mut others = self.claims_beside(&new, hold.partner, inbox);
         others.retain(|it| it.is_awaited);
         !matches!(self.check_claim(&new, &others), Err(Rejection::TransferLimit { .. })) && self.has_room_to_wait(hold)
     }

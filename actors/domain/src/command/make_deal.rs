@@ -74,6 +74,9 @@ impl Sale {
         let checked = self.check_deal(&cmd.deal, cmd.order, owner, self.now_ms)?;
         self.orders.check_no_open_payment(cmd.hold)?;
         let new = self.orders.check_new(cmd.order)?;
+        if matches!(cmd.deal, Deal::Resale { .. }) {
+            self.check_resale_buyer((request.partner, request.channel), cmd.order)?;
+        }
         let provider = match &cmd.payer {
             Payer::Partner { most, .. } | Payer::Quoted { most, .. } if checked.due > *most => {
                 return Err(Rejection::PriceAboveMaximum { total: checked.due.unsigned_abs() });

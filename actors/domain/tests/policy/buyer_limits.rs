@@ -5,7 +5,7 @@ use std::sync::Arc;
 use onsale_domain::after_sale::Deal;
 use onsale_domain::buyer_limits::BuyerCheck::{self, ReplaceUnpaid, Unverified, Verified};
 use onsale_domain::buyer_limits::Inbox;
-use onsale_domain::command::{Command, Correction, HoldLine, PlaceHold, Service};
+use onsale_domain::command::{Command, Correction, HoldLine, MakeDeal, Payer, PlaceHold, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection::{self, *};
@@ -142,6 +142,23 @@ fn erasure_resets_no_limit() {
         assert_eq!(order(shop, 1, "ada", Unverified, provider), Err(AddressUnverified));
         order(shop, 1, "bob", Unverified, provider).unwrap();
     }
+}
+
+#[test]
+fn concurrent_resales_stay_within_the_limit() {
+    let shop = &mut shop(1, "");
+    shop.set_policy("transfer = 'free'");
+    let deals = ["bob", "cy"].map(|seller| {
+        let sold = buy(shop, 1, seller, Verified).unwrap();
+        shop.run(Service::OfferTicket { order: sold, place: 0, price: Some(1_000) });
+        let (order, ticket) = (OrderId(shop.next_id()), shop.sale.tickets(sold).unwrap()[0].number);
+        let (contact, holders) = (contact("ada"), Vec::new());
+        shop.run(Service::DescribeBuyer { order, hold: None, contact, holders, group: 0, check: Verified, is_transfer: false });
+        let (deal, payer) = (Deal::Resale { ticket, price: 1_000 }, Payer::Provider { provider: charge().provider });
+        MakeDeal { order, hold: HoldId(order.0), buyer: BuyerId(order.0), deal, payer }
+    });
+    let results = deals.map(|ask| shop.apply(Service::MakeDeal { ask }));
+    assert_eq!(results, [Ok(()), Err(LimitPerBuyer { limit: 1, already: 1 })]);
 }
 
 #[test]

@@ -54,6 +54,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         ImportMappings => vec![],
         FairRooms => vec![],
+        ResalesWithinLimit => when(|sale, _| resells(sale) && sale.limits_inboxes()),
         PartnersAwaitedCap => when(|sale, _| {
             is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)
         }),
