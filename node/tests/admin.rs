@@ -20,6 +20,7 @@ mod counter_refunds;
 mod customers;
 mod defaults;
 mod examples;
+mod fair_room;
 mod forwarding;
 mod gift_cards;
 mod hall_move;

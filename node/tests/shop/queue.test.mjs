@@ -61,7 +61,7 @@ check(
   11,
   "a place among 100,000 survives a reload, a minute offline and another device",
   async ({ cluster, url, tab, text }) => {
-    const { id, state, draw } = await lobby(cluster, "beacon = true");
+    const { id, state, draw } = await lobby(cluster, "beacon = true\nfair = false");
     await cluster.ctl("queue", "pause", id);
     const simulate = await crowd(cluster, id);
     await until("the crowd has joined", async () => (await simulate(JOIN, CROWD), (await state()).waiting === CROWD));
@@ -260,6 +260,42 @@ check(
     await checkOut(page);
     await pay(page);
     assert.match(await page.innerText("article.ticket"), /李雷/);
+  },
+);
+
+check(
+  11,
+  "a sign-in leaves the slow lane, and an inbox has one place",
+  async ({ cluster, language, url, tab, text }) => {
+    const { id, state } = await lobby(cluster);
+    async function signInAndJoin(page, email) {
+      await page.click("#sign-in");
+      await page.fill("input[name=email]", email);
+      await page.press("input[name=email]", "Enter");
+      const pattern = /\b[A-Z0-9]{5}-[A-Z0-9]{5}\b/;
+      await page.fill("input[name=code]", pattern.exec((await cluster.email(email, pattern)).all)[0]);
+      await page.press("input[name=code]", "Enter");
+      await page.click("#join");
+      await heading(page, text("queue.lobby.title"));
+      assert.equal(await page.locator("#sign-in").count(), 0);
+    }
+    const waiting = async () => {
+      const { lanes, slow_lane_waiting } = await state();
+      return [lanes[0].waiting, slow_lane_waiting];
+    };
+    const [page, other] = [await tab(), await tab()];
+    await page.goto(url(`/e/${id}/queue`));
+    await inspect(page, "queue-fair");
+    await page.click("#join");
+    await page.getByText(text("queue.slow")).waitFor();
+    await inspect(page, "queue-slow-lane");
+    assert.deepEqual(await waiting(), [0, 1]);
+
+    await signInAndJoin(page, `fair.${language}@example.org`);
+    assert.deepEqual(await waiting(), [1, 0]);
+    await other.goto(url(`/e/${id}/queue`));
+    await signInAndJoin(other, `fair.${language}+2@example.org`);
+    assert.deepEqual(await waiting(), [1, 0]);
   },
 );
 

@@ -153,7 +153,15 @@ fn concurrent_resales_stay_within_the_limit() {
         shop.run(Service::OfferTicket { order: sold, place: 0, price: Some(1_000) });
         let (order, ticket) = (OrderId(shop.next_id()), shop.sale.tickets(sold).unwrap()[0].number);
         let (contact, holders) = (contact("ada"), Vec::new());
-        shop.run(Service::DescribeBuyer { order, hold: None, contact, holders, group: 0, check: Verified, is_transfer: false });
+        shop.run(Service::DescribeBuyer {
+            order,
+            hold: None,
+            contact,
+            holders,
+            group: 0,
+            check: Verified,
+            is_transfer: false,
+        });
         let (deal, payer) = (Deal::Resale { ticket, price: 1_000 }, Payer::Provider { provider: charge().provider });
         MakeDeal { order, hold: HoldId(order.0), buyer: BuyerId(order.0), deal, payer }
     });

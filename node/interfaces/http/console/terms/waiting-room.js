@@ -61,7 +61,7 @@ function editsOf(zone, { queue, settings }, formData) {
           per_minute,
           high_demand,
           pass_ttl_s: Math.round(Number(formData.minutes) * 60),
-          pass_tickets: Number(formData.tickets) || null,
+          pass_tickets: Number(formData.tickets) || undefined,
         },
       },
     ];
