@@ -29,6 +29,9 @@ fn room_is_fair_by_default_and_high_demand_needs_a_mail_server() {
 
     node.post(&unfair, &room_with(r#""fair": false"#));
     wait_for(&node, &unfair, false, Value::Null);
-    node.put(&format!("{unfair}/options"), r#"{"fair": true}"#);
+    let listed = node.get("/v1/unsafe-settings");
+    let rooms = Vec::from_iter(listed["settings"].as_array().unwrap().iter().filter(|it| it["kind"] == "unfair_room"));
+    let [room] = rooms[..] else { panic!("{listed}") };
+    node.put(room["fix"]["path"].as_str().unwrap(), &room["fix"]["body"].to_string());
     wait_for(&node, &unfair, true, json!(0));
 }

@@ -74,7 +74,7 @@ impl Admin {
         // A room from an unfinished upgrade is listed as unsafe afterwards, like any earlier one.
         if Feature::FairRooms.is_active_at(self.map().log_level()) {
             let fairness = room.fairness(self.alias_secret(event_id, key).await?);
-            applied.log_index = self.command(event_id, step_key(key, FAIRNESS_STEP), fairness).await?.log_index;
+            applied.log_index = self.set_fairness(event_id, key, room.is_fair, fairness).await?.log_index;
         }
         if is_high_demand {
             let switch = QueueOptions { high_demand: Some(true), ..QueueOptions::default() };
@@ -83,6 +83,20 @@ impl Admin {
         Box::pin(self.publish_on_opening(event_id)).await?;
         applied.warnings.extend(warning);
         Ok(applied)
+    }
+
+    /// Runs a call's `SetRoomFairness` command. The audit log names an unfair room as an unsafe choice.
+    async fn set_fairness(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        is_fair: bool,
+        command: Command<'_>,
+    ) -> Answer<responses::Applied> {
+        let organiser = self.event_entry(event_id)?.organiser;
+        let choices = Vec::from_iter((!is_fair).then_some("the waiting room is not fair"));
+        let set = Box::pin(self.command(event_id, step_key(key, FAIRNESS_STEP), command));
+        self.choose_unsafely(&organiser, &choices, set).await
     }
 
     /// Refuses high demand if its visitors could not sign in, and so could not join.
@@ -135,7 +149,7 @@ impl Admin {
             let is_default = report.ok_or_else(no_room)?.plan.pass_tickets == defaults::PASS_TICKETS;
             let scarce_pass_tickets = is_default.then_some(defaults::SCARCE_PASS_TICKETS);
             let fairness = Service::SetRoomFairness { is_fair, scarce_pass_tickets, alias_secret };
-            self.command(event_id, step_key(key, FAIRNESS_STEP), fairness.into()).await?;
+            self.set_fairness(event_id, key, is_fair, fairness.into()).await?;
         }
         self.command(event_id, key, set_options).await
     }

@@ -23,6 +23,7 @@ struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
     has_prices: bool,
+    has_unfair_room: bool,
 }
 
 impl Facts {
@@ -31,6 +32,9 @@ impl Facts {
             policy: Arc::clone(sale.policy()),
             options: sale.options().clone(),
             has_prices: sale.price_list().is_some(),
+            has_unfair_room: sale.room().is_some()
+                && !sale.after_sale_header().room_options.is_fair
+                && !sale.is_high_demand(),
         })
     }
 }
@@ -83,6 +87,10 @@ impl Admin {
                 message!("unsafe.end_fix"),
                 ("PATCH", "", json!({ "ends_at": ends_at })),
             );
+        }
+        if facts.has_unfair_room {
+            let fix = ("PUT", "/queue/options", json!({ "fair": true }));
+            add("unfair_room", message!("unsafe.room"), message!("unsafe.room_fix"), fix);
         }
         let edit = |base: &str, values: Value| {
             ("PATCH", "/terms", json!({ "policy": { "base": base, "values": values }, "on_conflict": "overwrite" }))
