@@ -1,6 +1,6 @@
 //! `onsale ctl safety`: lists the unsafe settings, and fixes them.
 
-use anyhow::ensure;
+use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 
@@ -35,7 +35,9 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
             && subject.as_ref().is_none_or(|subject| it.subject == *subject)
     });
     ensure!(!settings.is_empty(), "no such setting is unsafe. List them with `onsale ctl safety`");
-    for UnsafeSetting { fix, .. } in &settings {
+    for UnsafeSetting { fix, remedy, .. } in &settings {
+        let fix =
+            fix.as_ref().with_context(|| format!("this setting is in the nodes' configuration files: {remedy}"))?;
         client.call(&fix.method, &fix.path, &fix.body)?;
     }
     Ok(Output::done(&format!("fixed {}", tables::pluralise(settings.len(), "setting"))))
@@ -52,9 +54,10 @@ fn list(client: &Client) -> anyhow::Result<Vec<UnsafeSetting>> {
 fn show(mut settings: Vec<UnsafeSetting>) -> anyhow::Result<Output> {
     settings.sort_by(|a, b| a.kind.cmp(&b.kind));
     let sections = settings.chunk_by(|a, b| a.kind == b.kind).map(|same| {
-        let UnsafeSetting { kind, risk, remedy, .. } = &same[0];
+        let UnsafeSetting { kind, risk, remedy, fix, .. } = &same[0];
         let subjects = same.iter().filter(|it| !it.subject.is_empty()).map(|it| format!("\n  {}", it.subject));
-        format!("{kind}: {risk}{}\n  `onsale ctl safety fix {kind}` will {remedy}", String::from_iter(subjects))
+        let how = if fix.is_some() { format!("`onsale ctl safety fix {kind}` will") } else { "To fix it,".to_owned() };
+        format!("{kind}: {risk}{}\n  {how} {remedy}", String::from_iter(subjects))
     });
     let text = Vec::from_iter(sections).join("\n\n");
     let text = if text.is_empty() { "no setting is unsafe".to_owned() } else { text };

@@ -1,8 +1,9 @@
 //! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
 //!
-//! `events` has the rows of an event, and `access` those of keys and sign-in.
+//! `events` has the rows of an event, `access` those of keys and sign-in, and `configuration` those of the node's file.
 
 mod access;
+mod configuration;
 mod events;
 
 use futures::future::BoxFuture;
@@ -18,6 +19,11 @@ impl Admin {
     pub async fn unsafe_settings(&self, caller: &Operator) -> UnsafeSettings {
         let mut found = UnsafeSettings::default();
         found.settings.extend(self.unsafe_access_settings(caller));
+        let settings = &self.parts.settings;
+        // A trial on loopback has no outside users.
+        if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) && !settings.has_local_console {
+            found.settings.extend(configuration::unsafe_settings(&settings.allow_private, &settings.destinations));
+        }
         if caller.role.may(Right::ManageEvents) {
             for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
                 match self.unsafe_event_settings(event.sale_id).await {

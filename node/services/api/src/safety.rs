@@ -1,4 +1,4 @@
-//! The list of unsafe settings. Each comes with the one request that makes it safe.
+//! The list of unsafe settings. Each comes with the one request or change of configuration that makes it safe.
 
 use onsale_units::Message;
 use schemars::JsonSchema;
@@ -23,9 +23,10 @@ pub struct UnsafeSetting {
     pub subject: String,
     /// The harm that the setting allows.
     pub risk: Message,
-    /// What `fix` does.
+    /// What `fix` does, or else what an operator must do.
     pub remedy: Message,
-    pub fix: SafetyFix,
+    /// Null for a setting in the nodes' configuration files.
+    pub fix: Option<SafetyFix>,
 }
 
 /// A request of this API.

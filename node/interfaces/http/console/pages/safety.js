@@ -25,7 +25,7 @@ async function unsafeSettings(signal) {
 function fixButton(page, label, settings) {
   const sendAny = /** @type {(method: string, path: string, body: unknown) => Promise<unknown>} */ (send);
   const fixAll = async () => {
-    for (const { fix } of settings) await sendAny(fix.method, fix.path, fix.body);
+    for (const { fix } of settings) if (fix) await sendAny(fix.method, fix.path, fix.body);
     page.reload();
   };
   return button(label, () => formDialog(label, [mutedText(detail(settings[0].remedy))], fixAll, submit(label)));
@@ -41,9 +41,9 @@ export async function open(page) {
     const title = detail(same[0].risk);
     const rows = same.map((setting) => [
       setting.event_id ? link(setting.subject, `#/events/${setting.event_id}`) : setting.subject || t("safety.server"),
-      fixButton(page, t("safety.fix"), [setting]),
+      setting.fix ? fixButton(page, t("safety.fix"), [setting]) : detail(setting.remedy),
     ]);
-    const actions = same.length > 1 && fixButton(page, t("safety.fix_all", { count: same.length }), same);
+    const actions = same.length > 1 && same[0].fix && fixButton(page, t("safety.fix_all", { count: same.length }), same);
     return panel({ title, icon: "alert", actions }, table(title, [t("safety.subject"), ""], rows));
   });
 }

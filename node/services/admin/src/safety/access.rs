@@ -27,7 +27,7 @@ impl Admin {
         }
         let mut add = |kind: &str, subject: String, (risk, remedy): (Message, Message), path: String| {
             let fix = SafetyFix::new("DELETE", path, Value::Null);
-            found.push(UnsafeSetting { kind: kind.to_owned(), event_id: None, subject, risk, remedy, fix });
+            found.push(UnsafeSetting { kind: kind.to_owned(), event_id: None, subject, risk, remedy, fix: Some(fix) });
         };
         for (name, default) in DROPPABLE.into_iter().filter(|(_, it)| caller.organiser.is_none() && map.keeps(*it)) {
             let texts = match default {

@@ -63,7 +63,7 @@ impl Admin {
         let mut add = |kind: &str, risk: Message, remedy: Message, (method, tail, body): (&str, &str, Value)| {
             let (kind, subject) = (kind.to_owned(), subject.clone());
             let fix = SafetyFix::new(method, format!("{path}{tail}"), body);
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix });
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: Some(fix) });
         };
 
         if defaults::is_invited_only(&event.organiser) && !self.map().sellers.restricted.contains(&event_id) {
