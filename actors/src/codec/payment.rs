@@ -60,8 +60,8 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
             Stage::Paid if payment.spans_events() => season_state(sale.season(id)),
             Stage::Paid if is_cancelled() => PaymentState::Over,
             Stage::Paid => PaymentState::Paid,
-            // The payment can no longer yield tickets, but the provider may still collect money.
-            Stage::Over if payment.is_open => PaymentState::Closing,
+            // The hold has ended, but the provider may still collect money, or a statement show it.
+            Stage::Over if payment.is_open || payment.awaits_statement(sale.now_ms()) => PaymentState::Closing,
             Stage::Over | Stage::Unknown => PaymentState::Over,
         }
         .into(),

@@ -29,6 +29,7 @@ fn one_statement_pays_all_events_and_lists_the_rest() {
         node.call("POST", &path, &body.to_string()).status
     };
 
+    assert_eq!(upload(format!("2090-09-04,30,{first}")), json!({ "unreadable": 1 }));
     let rows = format!(
         "2026-09-04,30,{first}\n2026-09-04,20,{second}\n2026-09-04,10,Ada Byron\n2026-09-04,30,{practice}\n2026-09-04,30,{foreign}"
     );

@@ -6,13 +6,11 @@
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::idempotency::RETENTION_MS;
 use crate::ids::OrderId;
-use crate::orders::{Payment, Stage, WaitStage};
+use crate::orders::{LATE_PAYMENT_MS, Payment, Stage, WaitStage};
 use crate::sale::Sale;
 use crate::season::Season;
 use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
 
-/// A bank debit can take this long, and still buys the seats of an expired hold.
-const LATE_PAYMENT_MS: u64 = 14 * 86_400_000;
 /// The time to deliver the last message about a slow payment.
 const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
 
@@ -29,6 +27,12 @@ impl Sale {
 
     pub(super) fn drop_if_abandoned(&mut self, order: OrderId) {
         self.take_checkout(order, |sale, entry| sale.is_abandoned(entry, sale.now_ms));
+        // No provider closes a bank transfer, so its expired hold is forgotten here.
+        let is_over =
+            |it: &Payment| it.transfer().is_some() && it.lapsed.is_some() && !it.awaits_statement(self.now_ms);
+        if self.payment(order).is_some_and(is_over) {
+            self.change_payment(order, |it| it.lapsed = None);
+        }
     }
 
     /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.

@@ -2,7 +2,8 @@
 //!
 //! A *booking* is one line of a bank statement. Instalments add up in one unmatched charge, which takes the first
 //! booking's reference, and pays for the order once it reaches the price. Any excess becomes a separate charge that is
-//! owed back, as does money that arrives after the payment has ended.
+//! owed back, as does money that arrives after the payment has ended. The exception is a booking of the whole price that
+//! the bank made in time, which buys the seats of the expired hold if they are still available.
 
 use super::service::check_len;
 use crate::after_sale::SlowPaymentStage;
@@ -12,12 +13,18 @@ use crate::ledger::Cause;
 use crate::orders::{ChargeDisposition, ChargeName, Money, Payment};
 use crate::outcome::{Done, SeatRuns};
 use crate::payment_reference::PaymentReference;
+use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 const BOOKINGS_MAX: usize = 60;
 
 impl Payment {
+    /// Returns whether money from this provider is a booking for this payment's bank transfer.
+    pub(super) fn is_transfer_at(&self, provider: ShortString) -> bool {
+        self.transfer().is_some() && self.provider == provider
+    }
+
     /// Returns the part of a bank transfer that has arrived and waits for the rest.
     pub fn instalments(&self) -> Option<(ChargeName, Money)> {
         let bookings = &self.transfer()?.bookings;
@@ -34,11 +41,24 @@ impl Payment {
 }
 
 impl Sale {
+    /// `booked_on` is the bank's booking date in days since 1970, if it is known.
     pub(super) fn record_booking(
         &mut self,
         payment: &Payment,
-        name: &ChargeName,
-        money: Money,
+        booking: (&ChargeName, Money),
+        booked_on: Option<u32>,
+        changes: &mut Vec<Change>,
+    ) -> Result<Done, Rejection> {
+        let done = self.count_booking(payment, booking, booked_on, changes)?;
+        self.update_slow_payment_wait(payment.order, payment.is_processing(), changes);
+        Ok(self.done(0, done.seats))
+    }
+
+    fn count_booking(
+        &mut self,
+        payment: &Payment,
+        (name, money): (&ChargeName, Money),
+        booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let order = payment.order;
@@ -66,7 +86,9 @@ impl Sale {
         let excess = total.saturating_sub(payment.money.amount);
 
         let mut seats = SeatRuns::default();
-        if !payment.is_processing() {
+        let was_in_time = payment.awaits_statement(self.now_ms) && booked_on.is_some_and(|day| payment.is_in_time(day));
+        let can_pay = payment.is_processing() || was_in_time && money.amount >= payment.money.amount;
+        if !can_pay {
             // No seats are waiting for this money any more.
             self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
         } else if excess < 0 {

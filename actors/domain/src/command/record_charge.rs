@@ -39,13 +39,12 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let payment = self.payment(order);
+        // A bank transfer may arrive in several parts, which are added up first.
+        if let Some(transfer) = payment.filter(|it| it.is_transfer_at(name.provider)).cloned() {
+            return self.record_booking(&transfer, (name, money), None, changes);
+        }
         let was_processing = payment.is_some_and(Payment::is_processing);
-        let transfer = payment.filter(|it| it.transfer().is_some() && it.provider == name.provider);
-        let done = match transfer.cloned() {
-            // A bank transfer may arrive in several parts, which are added up first.
-            Some(payment) => self.record_booking(&payment, name, money, changes),
-            None => self.apply_charge(order, name, money, is_open, changes),
-        }?;
+        let done = self.apply_charge(order, name, money, is_open, changes)?;
         self.update_slow_payment_wait(order, was_processing, changes);
         Ok(self.done(0, done.seats))
     }
@@ -99,7 +98,12 @@ impl Sale {
                 }
             },
             // The partner has seen the payment end, and may have sold the buyer other tickets.
-            (ChargeMatch::Late(_), Some(payment)) if self.has(Feature::LateMoneyIsRefunded) && !payment.is_open => {
+            // A bank transfer comes this far only if it was booked in time.
+            (ChargeMatch::Late(_), Some(payment))
+                if self.has(Feature::LateMoneyIsRefunded)
+                    && !payment.is_open
+                    && !payment.is_transfer_at(name.provider) =>
+            {
                 Err(ChargeDisposition::Owed)
             }
             (ChargeMatch::Late(expired), Some(payment)) => {

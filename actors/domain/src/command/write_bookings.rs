@@ -46,15 +46,22 @@ impl Sale {
         (from, id): (SaleId, u128),
         currency: [u8; 3],
         share: Share,
+        booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) {
         let money = Money { currency, amount: share.amount };
-        if self.count_share(share.order.1, &share.name, money, changes).is_none() {
+        if self.count_share(share.order.1, (&share.name, money), booked_on, changes).is_none() {
             self.send(from, Message::BankShareRefused { id, share });
         }
     }
 
-    fn count_share(&mut self, order: OrderId, name: &str, money: Money, changes: &mut Vec<Change>) -> Option<()> {
+    fn count_share(
+        &mut self,
+        order: OrderId,
+        (name, money): (&str, Money),
+        booked_on: Option<u32>,
+        changes: &mut Vec<Change>,
+    ) -> Option<()> {
         let payment = self.payment(order)?.clone();
         let transfer = Transfer::of(&payment)?;
         let reference = PaymentReference::new(name.as_bytes()).filter(|_| (1..=64).contains(&name.len()))?;
@@ -63,7 +70,7 @@ impl Sale {
         }
         if money.amount > 0 {
             let charge = ChargeName { provider: payment.provider, reference };
-            return self.record_charge(order, (&charge, money), true, changes).ok().map(drop);
+            return self.record_booking(&payment, (&charge, money), booked_on, changes).ok().map(drop);
         }
         let money = Money { amount: money.amount.saturating_neg(), ..money };
         if money.amount > transfer.held_in(money.currency) {

@@ -9,6 +9,7 @@ mod details;
 mod history;
 mod index_keys;
 
+pub(crate) use details::LATE_PAYMENT_MS;
 pub use details::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use history::{
     ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Refund, RefundStop,
@@ -223,7 +224,10 @@ pub(crate) struct Payments {
 /// Closes a bank transfer that is no longer awaited, because there is no provider to report that.
 fn close_ended_transfer(payment: &mut Payment) {
     if payment.stage != Stage::Awaiting && payment.transfer().is_some() {
-        (payment.is_open, payment.lapsed) = (false, None);
+        payment.is_open = false;
+        if !payment.counts_booking_day() {
+            payment.lapsed = None;
+        }
     }
 }
 

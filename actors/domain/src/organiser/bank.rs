@@ -15,6 +15,7 @@ use std::sync::Arc;
 use super::{Organiser, Query};
 use crate::chunked_set::ChunkedSet;
 use crate::chunked_vec::ChunkedVec;
+use crate::features::Feature;
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Money;
 use crate::price::sum;
@@ -288,8 +289,9 @@ impl Stored for Book {
 impl Sale {
     pub(crate) fn send_booking(&mut self, booking: &Booking) {
         let (id, currency) = (booking.id, booking.money.currency);
+        let booked_on = u32::try_from(booking.day).ok().filter(|_| self.has(Feature::BookingDays));
         for share in booking.counted_shares().iter().cloned() {
-            self.send(share.order.0, Message::BankShare { id, currency, share });
+            self.send(share.order.0, Message::BankShare { id, currency, share, booked_on });
         }
     }
 

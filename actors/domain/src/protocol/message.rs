@@ -55,6 +55,8 @@ pub enum Message {
         id: u128,
         currency: [u8; 3],
         share: crate::organiser::bank::Share,
+        /// Days since 1970.
+        booked_on: Option<u32>,
     },
     /// The reply, unless the order counts it.
     BankShareRefused {
@@ -157,7 +159,7 @@ stored!(Message:
     72 PayBy { order until_ms },
     73 WatchOrphan { id plan },
     74 ReverseOrphan { id },
-    165 BankShare { id currency share },
+    165 BankShare { id currency share [1 booked_on] },
     166 BankShareRefused { id share },
     65 Basket { basket update },
     66 ShareRefundDue { id due },
@@ -176,7 +178,9 @@ impl Sale {
             Message::Basket { basket, update } => {
                 self.receive_basket_update(to, &basket, update, changes);
             }
-            Message::BankShare { id, currency, share } => self.receive_bank_share((from, id), currency, share, changes),
+            Message::BankShare { id, currency, share, booked_on } => {
+                self.receive_bank_share((from, id), currency, share, booked_on, changes)
+            }
             Message::BankShareRefused { id, share } => self.reopen_booking(id, &share),
             Message::DirectoryEntry { .. } => {}
             Message::GiftCardReport { report } => self.receive_gift_report(from, &report),

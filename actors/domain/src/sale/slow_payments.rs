@@ -132,7 +132,9 @@ impl Sale {
             due_ms: self.now_ms.saturating_add(terms.within_ms),
             bookings: Vec::new(),
         };
-        Ok(Some(details(until_ms, Some(transfer))))
+        let mut details = details(until_ms, Some(transfer));
+        details.counts_booking_day = self.has(Feature::BookingDays);
+        Ok(Some(details))
     }
 
     /// Gives a new payment the result of `check_slow_payment`. A bank transfer is processing from the start.

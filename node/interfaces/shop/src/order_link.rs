@@ -308,3 +308,8 @@ pub(crate) fn ticket_title(cx: &Context, event: &api::Event, ticket: &api::Ticke
 pub(crate) fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
     section.split_once(&format!(" ({from_stop}")).map_or(section, |(coach, _)| coach)
 }
+
+/// Returns whether a transfer's seats were released before any statement showed its money.
+pub(crate) fn is_lapsed_transfer(payment: &api::Payment) -> bool {
+    payment.state() == api::PaymentState::Closing && payment.transfer.as_ref().is_some_and(|it| it.received == 0)
+}

@@ -12,11 +12,19 @@ use crate::payment_reference::PaymentReference;
 use crate::policy::BankAccount;
 use crate::price::sum;
 
+/// A bank debit, or the statement that shows a transfer, can take this long and still buy the seats of an expired hold.
+pub(crate) const LATE_PAYMENT_MS: u64 = 14 * DAY_MS;
+const DAY_MS: u64 = 86_400_000;
+/// No time zone is further ahead of UTC.
+const ZONE_AHEAD_MS: u64 = 14 * 3_600_000;
+
 /// Times are Unix milliseconds, by the replicated log's clock.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PaymentDetails {
     /// The provider's latest reason for not taking the money, with its request ID.
     pub refusal: String,
+    /// A bank transfer that is recorded after its hold has expired counts if the bank booked it in time.
+    pub counts_booking_day: bool,
     /// The money is on its way.
     pub is_pending: bool,
     /// A pending payment keeps the seats until this time. 0 if the organiser does not wait for slow payments.
@@ -51,7 +59,7 @@ pub struct BankTransfer {
     pub bookings: Vec<(PaymentReference, i64)>,
 }
 
-stored!(PaymentDetails: refusal is_pending keep_until_ms wait transfer);
+stored!(PaymentDetails: refusal [530: 1 counts_booking_day] is_pending keep_until_ms wait transfer);
 stored!(WaitStage: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
 stored!(BankTransfer: account reference due_ms bookings);
 
@@ -106,6 +114,22 @@ impl Payment {
 
     pub fn was_processing(&self) -> bool {
         self.wait() != WaitStage::NotStarted
+    }
+
+    /// Returns whether the hold of a bank transfer has expired, but a statement may still show that it was paid in time.
+    pub fn awaits_statement(&self, now_ms: u64) -> bool {
+        self.lapsed.is_some()
+            && self.counts_booking_day()
+            && now_ms < self.keep_until_ms().saturating_add(LATE_PAYMENT_MS)
+    }
+
+    /// Returns whether a day, counted from 1970, had begun in any time zone while the seats were kept.
+    pub(crate) fn is_in_time(&self, booked_on: u32) -> bool {
+        u64::from(booked_on).saturating_mul(DAY_MS) <= self.keep_until_ms().saturating_add(ZONE_AHEAD_MS)
+    }
+
+    pub(super) fn counts_booking_day(&self) -> bool {
+        self.details.as_ref().is_some_and(|it| it.counts_booking_day)
     }
 
     /// Returns the provider's reason for refusing the payment, or an empty text.

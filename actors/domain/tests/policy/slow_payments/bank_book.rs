@@ -105,3 +105,39 @@ fn write_to_a_changed_book_is_refused_unless_it_is_a_retry() {
     assert!(matches!(outcomes, [Outcome::Done(_), Outcome::Done(_), Outcome::Rejected(CHANGED)]));
     assert_eq!(organiser.protocol().outgoing[&EVENT].len(), 1);
 }
+
+#[test]
+fn transfer_counts_by_its_booking_day() {
+    // The seats are kept for 8 days. Each case has the days of the booking and of the upload.
+    for (booked, uploaded, amount, is_closed, expected) in [
+        (7, 9, PRICE, false, (true, 0)),
+        (8, 21, PRICE + 5, false, (true, 5)),
+        (7, 9, PRICE, true, (false, PRICE)),
+        (7, 9, PRICE - 1, false, (false, PRICE - 1)),
+        (10, 10, PRICE, false, (false, PRICE)),
+        (7, 22, PRICE, false, (false, PRICE)),
+    ] {
+        let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+        let day = (shop.now_ms / DAY_MS + booked) as i64;
+        advance(&mut shop, uploaded);
+        if is_closed {
+            shop.run(Command::CloseSale);
+        }
+        let (mut organiser, id) = (Sale::named_organiser("Opera", 1).unwrap(), SaleId::of_organiser("Opera", 0));
+        organiser.raise_level(crate::policy::shop::NEWEST_LEVEL);
+        let shares = vec![Share { order: (EVENT, order), name: "line".into(), amount }];
+        let bookings = vec![Booking { day, money: euros(amount), shares, ..Booking::default() }.into()];
+        apply(&mut organiser, Service::WriteBookings { version: 0, bookings, texts: Default::default() });
+        shop.run(organiser.next_batch(id, EVENT).delivery());
+        assert_eq!(tickets_and_refund(&shop, order), expected, "{booked} {uploaded} {amount}");
+        assert!(!expected.0 || shop.sale.contact(order) == Some(&email("Ada")));
+    }
+}
+
+#[test]
+fn grace_period_is_on_unless_it_is_turned_off() {
+    for (terms, days) in [("'7 days'", 3), ("'2 days'", 2), ("'44 days'", 1), ("'7 days', grace = '0 s'", 0)] {
+        let text = format!("bank_transfer = {{ account_holder = 'A', iban = '12345678', pay_within = {terms} }}");
+        assert_eq!(parse_policy(&text).unwrap().bank_transfer.unwrap().grace_ms, days * DAY_MS);
+    }
+}

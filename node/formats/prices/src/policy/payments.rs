@@ -8,6 +8,9 @@ use onsale_units::{Message, message};
 use super::Parser;
 use crate::fields::{Fields, Value};
 
+/// The default grace period covers a weekend, unless the time to pay is shorter.
+const GRACE_MS: u64 = 3 * 86_400_000;
+
 type Checked = Result<String, Message>;
 
 impl Parser<'_> {
@@ -25,11 +28,17 @@ impl Parser<'_> {
             bank_name: self.validated_text(fields.get("bank_name"), name),
         };
         let (reminder, grace) = (fields.get("remind_before"), fields.get("grace"));
+        let (remind_before_ms, grace_ms) = (self.duration(reminder), self.duration(grace));
+        let within_ms = self.payment_period(fields, "pay_within")?;
         let terms = BankTransferPolicy {
             account: Arc::new(account),
-            remind_before_ms: self.duration(reminder),
-            grace_ms: self.duration(grace),
-            within_ms: self.payment_period(fields, "pay_within")?,
+            remind_before_ms,
+            grace_ms: if grace.is_some() {
+                grace_ms
+            } else {
+                GRACE_MS.min(within_ms).min(SLOW_PAYMENT_MAX_MS - within_ms)
+            },
+            within_ms,
         };
         if let Some(value) = reminder.filter(|_| terms.remind_before_ms >= terms.within_ms) {
             self.error(value.span(), message!("payments.reminder"));

@@ -50,7 +50,7 @@ email-transfer_underpaid-more = Use the same payment reference. We will send you
 
 email-transfer_lapsed-title = Reservation ended
 email-transfer_lapsed-text = Your reservation for { $event } has ended without full payment, and the tickets have been released. Please do not transfer any money for it.
-email-transfer_lapsed-more = If you have already sent money, we will pay it back. You can order again while tickets are available.
+email-transfer_lapsed-more = If you have already sent money, we will pay it back, unless it arrived in time and your tickets are still available. You then get them by email. You can order again while tickets are available.
 
 email-debit-title = Payment in progress
 email-debit-text = Your payment of { $amount } for { $event } is being processed. Your tickets are reserved until { $time }.

@@ -49,7 +49,7 @@ email-transfer_underpaid-more = Utilisez la même référence de paiement. Nous 
 
 email-transfer_lapsed-title = Réservation expirée
 email-transfer_lapsed-text = Votre réservation pour { $event } a expiré sans paiement complet, et les billets ont été libérés. Veuillez n'effectuer aucun virement pour celle-ci.
-email-transfer_lapsed-more = Si vous avez déjà envoyé de l'argent, nous vous le rembourserons. Vous pouvez commander à nouveau tant qu'il reste des billets.
+email-transfer_lapsed-more = Si vous avez déjà envoyé de l'argent, nous vous le rembourserons, sauf s'il est arrivé à temps et que vos billets sont encore disponibles. Vous les recevrez alors par e-mail. Vous pouvez commander à nouveau tant qu'il reste des billets.
 
 email-debit-title = Paiement en cours
 email-debit-text = Votre paiement de { $amount } pour { $event } est en cours de traitement. Vos billets sont réservés jusqu'au { $time }.

@@ -47,7 +47,7 @@ email-transfer_underpaid-more = 请使用相同的转账附言。全部到账后
 
 email-transfer_lapsed-title = 预订已失效
 email-transfer_lapsed-text = 您的“{ $event }”预订未付清票款，现已失效，门票已释放。请勿再为此预订转账。
-email-transfer_lapsed-more = 如已转账，我们会退还款项。如仍有余票，您可以重新下单。
+email-transfer_lapsed-more = 如已转账，我们会退还款项；若款项按时到账且您的门票尚未售出，我们会通过邮件发送门票。如仍有余票，您可以重新下单。
 
 email-debit-title = 付款处理中
 email-debit-text = 您为“{ $event }”支付的 { $amount } 正在处理中。门票将保留至 { $time }。

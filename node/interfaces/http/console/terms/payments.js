@@ -39,7 +39,7 @@ export function paymentsForm(draft) {
     ),
     panel(
       { title: t("terms.key.bank_transfer"), icon: "money", ...hint("bank_transfer") },
-      optionalSection("bank_transfer", { pay_within: "7 days", remind_before: "2 days", grace: "3 days" }, (fields) => [
+      optionalSection("bank_transfer", { pay_within: "7 days", remind_before: "2 days" }, (fields) => [
         fields.text("account_holder", hint("account_holder")),
         fields.text("iban", {}, { spellcheck: "false" }),
         grid(fields.text("bic"), fields.text("bank_name")),

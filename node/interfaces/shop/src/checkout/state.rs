@@ -433,6 +433,7 @@ async fn payment_state(cx: &Context, basket: &Basket) -> Result<Option<State>, E
     payments.sort_by_key(|payment| payment.state() != Paid);
     Ok(payments.into_iter().find_map(|payment| match payment.state() {
         Paid => Some(State::Ordered(payment.order_id)),
+        Closing if crate::order_link::is_lapsed_transfer(&payment) => None,
         Closing if payment.was_processing && payment.transfer.is_none() => Some(State::Overdue(payment.order_id)),
         Awaiting | Processing | Closing => Some(State::Settling),
         _ => None,

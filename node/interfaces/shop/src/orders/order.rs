@@ -112,7 +112,7 @@ async fn unpaid(cx: &Context, link: OrderLink, event: &api::Event) -> Reply {
     if is_slow && !cx.has("ended") {
         return cx.redirect(format!("{}/payment", link.path(cx)));
     }
-    let is_over = payment.state() == api::PaymentState::Over;
+    let is_over = payment.state() == api::PaymentState::Over || crate::order_link::is_lapsed_transfer(&payment);
     let is_replaced = is_slow && cx.value("ended") == "paid";
     let has_refund = payment.refund_due + payment.refunded > 0;
     let is_transfer = payment.transfer.is_some();

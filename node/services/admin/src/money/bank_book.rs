@@ -5,6 +5,9 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::{FutureExt as _, StreamExt as _, TryStreamExt as _, stream};
+use jiff::Timestamp;
+use jiff::civil::Date;
+use jiff::tz::TimeZone;
 use onsale_api::operation::{Answer, Operator, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
@@ -46,6 +49,17 @@ pub(super) struct Book<'a> {
 
 pub(super) fn decimals(currency: &str) -> u32 {
     onsale_units::currency::exponent(currency).unwrap_or(2)
+}
+
+/// Returns whether no bank can have booked money on a day yet. Time zones and weekends put a booking a few days ahead.
+pub(super) fn is_in_future(admin: &Admin, day: Date) -> bool {
+    day.duration_since(today(admin)).as_hours() > 4 * 24
+}
+
+/// Returns the date in UTC.
+pub(super) fn today(admin: &Admin) -> Date {
+    let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
+    TimeZone::UTC.to_datetime(now).date()
 }
 
 /// Returns the organisers whose books the caller may see.

@@ -22,7 +22,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::Semaphore;
 
 use crate::Admin;
-use crate::money::bank_book::{Book, Edit, decimals};
+use crate::money::bank_book::{Book, Edit, decimals, is_in_future};
 use crate::type_erased::blocking;
 
 /// The code for no currency.
@@ -170,6 +170,9 @@ async fn add_to_book(
             && line.booking.orders.iter().any(|it| before[it].price.currency != line.booking.money.currency);
         if is_foreign || line.row.currency == NO_CURRENCY {
             lines.push(plain_line(&line.row, LineOutcome::NoMatch, "upload the file for an event in its currency"));
+        } else if is_in_future(book.admin, day_of(&line.row)) {
+            let detail = "the date is in the future. Check the order of day and month, or upload it once it is booked";
+            lines.push(plain_line(&line.row, LineOutcome::Unreadable, detail));
         } else if !(-AMOUNT_MAX..=AMOUNT_MAX).contains(&line.row.amount) {
             lines.push(plain_line(&line.row, LineOutcome::Unreadable, "the amount is too large. Check its column"));
         } else {
@@ -328,7 +331,7 @@ impl Outcomes<'_> {
         let due = before.price.amount - before.received - *added;
         *added += share.amount;
         let difference = format_amount((due - share.amount).abs(), currency);
-        if !before.is_awaited || due <= 0 || !(after.is_awaited || after.is_paid) {
+        if !before.is_awaited && before.is_paid || due <= 0 || !(after.is_awaited || after.is_paid) {
             let detail = "the order was already paid, has ended or can no longer be fulfilled. Refund the money";
             (LineOutcome::RefundDue, detail.into())
         } else if share.amount < due || after.is_awaited {

@@ -2,8 +2,6 @@
 
 use std::sync::Arc;
 
-use jiff::Timestamp;
-use jiff::tz::TimeZone;
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::text::{id_text, time_text};
@@ -20,7 +18,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::Admin;
-use crate::money::bank_book::{Book, Edit};
+use crate::money::bank_book::{Book, Edit, is_in_future, today};
 
 const ROWS_MAX: usize = 1_000;
 
@@ -112,17 +110,14 @@ pub async fn record_by_hand(
     let payment = read(admin, event_id, order).await?;
     let unpaid = payment.money.amount.saturating_sub(payment.received());
     let amount = receipt.amount.unwrap_or(unpaid);
-    let now = Timestamp::from_millisecond(admin.now_ms() as i64).unwrap_or_default();
-    let today = TimeZone::UTC.to_datetime(now).date();
     let day = match &receipt.booked_on {
         Some(text) => text
             .trim()
             .parse()
             .map_err(|_| Problem::bad_request(format!("booked_on: {text:?} is not a date like 2026-09-04")))?,
-        None => today,
+        None => today(admin),
     };
-    // Time zones and weekends can put a booking date a few days ahead.
-    if day.duration_since(today).as_hours() > 4 * 24 {
+    if is_in_future(admin, day) {
         let reason = format!("booked_on: {day} is in the future. Use the date on the statement");
         return Err(Problem::bad_request(reason).into());
     }
@@ -137,9 +132,9 @@ pub async fn record_by_hand(
     if transfer.has(&name) {
         return Ok(view(&payment));
     }
-    // This money will have to be refunded, so do not fall back on a default amount or date.
+    // The date decides whether this money has to be refunded, so do not fall back on a default amount or date.
     if !payment.is_processing() && (receipt.amount.is_none() || receipt.booked_on.is_none()) {
-        let reason = "the order no longer awaits a transfer. To record money that must be refunded, give its \
+        let reason = "the order no longer awaits a transfer. To record money for it, give its \
              amount and booking date";
         return Err(Problem::new(Reason::Conflict, reason).permanent().into());
     }
