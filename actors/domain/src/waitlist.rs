@@ -101,6 +101,12 @@ impl Sale {
         parties.any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
     }
 
+    /// Returns when a hold's reservation ends, if it is one of the list.
+    pub(crate) fn end_of_turn_ms(&self, hold: &Hold) -> Option<u64> {
+        let party = self.extensions.waitlist.reserved.iter().find(|party| party.hold == hold.id)?;
+        Some(hold.placed_at_ms.saturating_add(party.reserve_ms))
+    }
+
     pub(crate) fn clear_waitlist(&mut self) {
         for party in core::mem::take(&mut self.extensions.waitlist).parties() {
             self.vault.remove_visitor(party.visitor);

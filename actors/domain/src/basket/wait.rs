@@ -8,6 +8,7 @@ use std::sync::Arc;
 use super::{Basket, BasketPart};
 use crate::after_sale::{EventStatus, SlowPaymentStage};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, SaleId};
 use crate::orders::{Payment, Stage, WaitStage};
@@ -27,9 +28,11 @@ pub enum BasketUpdate {
     Awaited { until_ms: u64 },
     /// The sender no longer keeps its seats for the transfer, so the receiver releases its own.
     Ended,
+    /// The buyer wants to pay in another way, so the receiver keeps its seats for a checkout.
+    Abandoned,
 }
 
-stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended);
+stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended, 4 Abandoned);
 
 impl Sale {
     /// Returns the holds that wait for a bank transfer to another event, each with its future order.
@@ -57,7 +60,10 @@ impl Sale {
         let update = match (payment.stage, payment.transfer()) {
             (Stage::Awaiting, None) => BasketUpdate::Paying { until_ms },
             (Stage::Awaiting, Some(_)) => BasketUpdate::Awaited { until_ms },
-            (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => BasketUpdate::Ended,
+            (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => {
+                let has_hold = until_ms > 0 && self.has(Feature::AbandonedTransfers);
+                if has_hold { BasketUpdate::Abandoned } else { BasketUpdate::Ended }
+            }
             _ => return,
         };
         let basket = Arc::clone(basket);
@@ -126,6 +132,14 @@ impl Sale {
                 }
             }
             BasketUpdate::Ended => self.stop_waiting(basket, own, changes),
+            BasketUpdate::Abandoned => {
+                if self.awaited_basket(own.hold) == Some(basket.order)
+                    && let Ok(held) = self.seating.check_hold(own.hold, basket.partner)
+                {
+                    self.remove_basket(basket.order);
+                    self.end_long_hold(held, changes);
+                }
+            }
         }
     }
 

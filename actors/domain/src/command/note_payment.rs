@@ -45,6 +45,10 @@ impl Sale {
         if let PaymentNote::Refused { reason } = note {
             check_texts([reason])?;
         }
+        if *note == PaymentNote::Abandoned && self.payment(order).is_some_and(|it| it.is_transfer_at(provider)) {
+            self.abandon_transfer(order, changes);
+            return no_seats();
+        }
         // Only the provider of an open, unpaid payment can update it. A bank transfer has no such provider.
         let applies =
             |it: &&Payment| it.is_open && it.provider == provider && it.stage != Stage::Paid && it.transfer().is_none();

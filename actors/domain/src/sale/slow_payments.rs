@@ -15,6 +15,7 @@ use crate::policy::BankTransferPolicy;
 use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::seating::CheckedHold;
 use crate::vault::{Envelope, Origin, VaultEntry};
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
@@ -123,7 +124,7 @@ impl Sale {
             let until_ms = until_ms.filter(|_| may_wait);
             return Ok(until_ms.map(|until_ms| details(until_ms, None)));
         }
-        let terms = self.policy().bank_transfer.as_ref();
+        let terms = self.policy().bank_transfer.as_ref().filter(|_| !self.has_outlasted_transfer(hold));
         let offered = terms.and_then(|terms| Some((terms, end(terms.keep_ms())?)));
         let (terms, until_ms) = offered.ok_or(Rejection::BankTransferNotOffered)?;
         let transfer = BankTransfer {
@@ -199,6 +200,35 @@ impl Sale {
             // let the hold expire.
             self.move_deadline(held, self.now_ms.saturating_add(1), changes);
         }
+    }
+
+    /// Ends a bank transfer for which nothing has arrived, and keeps its hold for another way to pay.
+    pub(crate) fn abandon_transfer(&mut self, order: OrderId, changes: &mut Vec<Change>) {
+        let may_end =
+            |it: &&Payment| self.has(Feature::AbandonedTransfers) && it.is_processing() && it.instalments().is_none();
+        let payment = self.payment(order).filter(may_end);
+        let Some(held) = payment.and_then(|it| self.seating.check_hold(it.hold, it.partner).ok()) else {
+            return;
+        };
+        self.end_long_hold(held, changes);
+        self.change_payment(order, |it| it.stage = Stage::Over);
+        self.end_wait(order, None);
+    }
+
+    /// Leaves a hold that waited for a transfer the time of a checkout, or the rest of its turn on the waiting list.
+    pub(crate) fn end_long_hold(&mut self, held: CheckedHold, changes: &mut Vec<Change>) {
+        let hold = held.hold();
+        let checkout_ms = self.now_ms.saturating_add(self.seating.default_ttl_ms(hold.channel).into());
+        let until_ms = self.end_of_turn_ms(hold).unwrap_or(0).max(checkout_ms.min(hold.deadline_ms));
+        self.move_deadline(held, until_ms, changes);
+    }
+
+    /// Returns whether another transfer would prolong a hold that has outlived its lifetime waiting for one.
+    fn has_outlasted_transfer(&self, hold: &Hold) -> bool {
+        self.has(Feature::AbandonedTransfers)
+            && self.seating.is_overlong(hold)
+            && !self.is_waitlist_hold(hold)
+            && self.bank_transfers().any(|it| it.hold == hold.id && it.asked_at_ms >= hold.placed_at_ms)
     }
 
     /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.

@@ -231,6 +231,31 @@ fn abandoned_payment_cannot_take_the_hold_from_the_next() {
     assert_eq!([first, second].map(|it| tickets_and_refund(&shop, it)), [(false, PRICE), (true, 0)]);
 }
 
+fn abandon_transfer(shop: &mut Shop, order: OrderId) {
+    shop.run(Service::NotePayment { order, provider: short_string(TRANSFER), note: PaymentNote::Abandoned });
+}
+
+#[test]
+fn abandoned_transfer_leaves_the_seats_for_a_card_but_not_for_another_transfer() {
+    let (mut shop, hold, first) = checkout(POLICY, TRANSFER);
+    advance(&mut shop, 3);
+    abandon_transfer(&mut shop, first);
+    assert!(shop.sale.hold(hold).unwrap().deadline_ms < shop.now_ms + DAY_MS / 24);
+    assert_eq!(start_payment(&mut shop, hold, TRANSFER), Err(Rejection::BankTransferNotOffered));
+    let second = start_payment(&mut shop, hold, CARD).unwrap();
+    shop.pay(second);
+    receive(&mut shop, first, "a", euros(PRICE));
+    assert_eq!([first, second].map(|it| tickets_and_refund(&shop, it)), [(false, PRICE), (true, 0)]);
+}
+
+#[test]
+fn transfer_that_is_paid_in_part_cannot_be_abandoned() {
+    let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+    receive(&mut shop, order, "a", euros(1));
+    abandon_transfer(&mut shop, order);
+    assert!(payment(&shop, order).is_processing());
+}
+
 #[test]
 fn closed_payment_is_final_from_level_3() {
     for (level, expected) in [(2, (true, 0)), (3, (false, PRICE))] {

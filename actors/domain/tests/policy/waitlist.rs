@@ -70,6 +70,24 @@ fn tickets_that_come_back_by_any_route_are_reserved_before_the_next_command() {
 }
 
 #[test]
+fn party_that_gives_up_a_transfer_keeps_the_rest_of_its_turn() {
+    let sketch = "[[section]]\nname = 'Hall'\ncategory = 'Second'\nrows = 1\nseats = 2";
+    let terms = "bank_transfer = { account_holder = 'A', iban = '12345678', pay_within = '1 day' }";
+    let policy = format!("{POLICY}awaited_percent = 100\n{terms}");
+    let mut event = TestEvent::new("railway", sketch, &policy, SaleRules::default(), "2083-03-01T00:00Z").open();
+    let first = event.hold(&[BasketItem::Split(2)]).unwrap();
+    let [hold, _] = ["Ada", "Bob"].map(|name| join(&mut event, name, 2).unwrap());
+    event.run(Command::ReleaseHold { hold: first });
+    let turn_ends_ms = event.sale.hold(hold).unwrap().deadline_ms;
+    let order = onsale_domain::ids::OrderId(event.next_id());
+    let provider = ShortString::new(onsale_domain::Payment::BANK_TRANSFER).unwrap();
+    event.run(Command::StartPayment { hold, order, provider });
+    event.run(Service::NotePayment { order, provider, note: onsale_domain::PaymentNote::Abandoned });
+    assert_eq!(event.sale.hold(hold).unwrap().deadline_ms, turn_ends_ms);
+    event.confirm(hold).unwrap();
+}
+
+#[test]
 fn reservation_passes_on_when_it_expires_or_is_declined_or_erased() {
     let mut event = two_seats();
     let hold = event.hold(&[BasketItem::Split(2)]).unwrap();

@@ -214,6 +214,10 @@ async fn perform_action(
             pending::open_order(cx, basket, open).await?;
             basket.id.release(cx).await?;
         }
+        ("switch", Some(open)) if open.transfer.is_some() && cx.has("transfer") => {
+            pending::open_order(cx, basket, open).await?;
+            payment::abandon(cx, basket, open).await?;
+        }
         // A button on a stale page must not release tickets whose payment is pending.
         _ if state::is_pending(&held.hold) => {}
         ("switch", Some(open)) => payment::abandon(cx, basket, open).await?,

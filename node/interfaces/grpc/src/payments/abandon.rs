@@ -25,7 +25,8 @@ impl Payments {
         let AbandonPaymentRequest { event_id, order_id } = request.into_inner();
         let query = GetPaymentRequest { event_id, order_id };
         let payment = self.read(query.clone(), reader, deadline).await?;
-        if payment.state() != PaymentState::Awaiting {
+        let is_awaited_transfer = payment.state() == PaymentState::Processing && payment.transfer.is_some();
+        if payment.state() != PaymentState::Awaiting && !is_awaited_transfer {
             return Ok(payment);
         }
         let (order, provider) = order_and_provider(&payment)?;

@@ -122,7 +122,7 @@ pub async fn resume(
 pub async fn abandon(cx: &Context, basket: &Basket, open: &api::Payment) -> Result<(), Error> {
     let request = api::AbandonPaymentRequest { event_id: basket.id.event_id, order_id: open.order_id.clone() };
     let payment = cx.call(request).await?.payment.unwrap_or_default();
-    if payment.state() == api::PaymentState::Awaiting {
+    if payment.state() == api::PaymentState::Awaiting || open.transfer.is_some() && payment.state() == open.state() {
         return Err(Error::Invalid(cx.t("checkout.on_its_way").into()));
     }
     Ok(())

@@ -67,6 +67,8 @@ pub async fn show(
         let event_ids = Vec::from_iter(basket.parts().map(|part| part.id.event_id));
         invoices = orders::advance_card(cx, &order, event_ids).await;
     }
+    let can_switch = transfer.is_some_and(|it| it.received == 0)
+        && held.providers(basket).iter().any(|it| it.name != super::BANK_TRANSFER);
     let body = html! {
         div class="stack tight" {
             h1 { (title) }
@@ -87,6 +89,13 @@ pub async fn show(
         @if transfer.is_some() || has_moved {
             details.card.no-print {
                 summary { (cx.t("pending.transfer.other_way")) }
+                @if can_switch {
+                    (cx.form(cx.url(basket.path(cx)), html! {
+                        input type="hidden" name="transfer" value="1";
+                        p.muted { (cx.t("pending.transfer.switch_hint")) }
+                        button id="switch" class="button wide" name="do" value="switch" { (cx.t("checkout.switch")) }
+                    }))
+                }
                 (cx.form(cx.url(basket.path(cx)), html! {
                     p.muted { @if has_moved { (cx.t("pending.changed.cancel_hint")) } @else { (cx.t("pending.transfer.cancel_hint")) } }
                     button id="release" class="button wide" name="do" value="withdraw" {

@@ -402,9 +402,10 @@ async fn broken_state(cx: &Context, basket: &Basket) -> Result<Option<State>, Er
         if !basket.parts().map(|part| &part.id).eq(&ids) {
             return regroup(cx, basket, ids).await.map(Some);
         }
-        // The payment can no longer buy all parts, so close its page.
-        let order_id = open.order_id;
-        cx.call(api::AbandonPaymentRequest { event_id, order_id }).await?;
+        // The payment can no longer buy all parts, so close its page. The engine ends a transfer, and tells the buyer.
+        if open.transfer.is_none() {
+            cx.call(api::AbandonPaymentRequest { event_id, order_id: open.order_id }).await?;
+        }
     } else if first.basket.is_some() {
         return Ok(Some(State::Settling));
     } else if unpaid.len() <= basket.others.len() {
