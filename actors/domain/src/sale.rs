@@ -37,6 +37,7 @@ mod tickets;
 mod till;
 mod vault;
 mod views;
+mod vouchers;
 mod waiting_room;
 mod warm;
 

@@ -21,12 +21,6 @@ use crate::till::{Purpose, Tender};
 use crate::vault::Envelope;
 
 impl Sale {
-    /// Returns the most that a voucher can pay, or 0 if it is unknown.
-    pub fn spendable(&self, voucher: u128) -> i64 {
-        let found = self.voucher(voucher).filter(|_| !self.is_voucher_frozen(voucher)).zip(self.price_list());
-        found.map_or(0, |(left, (_, prices))| prices.list.round_down_to_step(left))
-    }
-
     /// Returns the number of group-buying tickets in a counter's cart, and how many it needs, if it has any. Its buyer
     /// is anonymous and cannot join a group later, so the group must buy together. Free tickets need no group.
     pub fn group_in_cart(&self, hold: &Hold) -> Option<(usize, usize)> {

@@ -257,6 +257,26 @@ fn transfer_that_is_paid_in_part_cannot_be_abandoned() {
 }
 
 #[test]
+fn voucher_is_reserved_while_the_rest_is_awaited() {
+    for is_paid in [true, false] {
+        let (mut shop, deal) = (Shop::new(POLICY), Deal::Voucher { key: 7 });
+        let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+        shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
+        let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
+        let payer = Payer::Provider { provider: short_string(TRANSFER) };
+        shop.run(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
+        assert_eq!(shop.deal(deal, 0), Err(Rejection::UnknownVoucher));
+        shop.run(Service::RecordTransfer { reference: "more".into(), transfer, amount: 100 });
+        if is_paid {
+            receive(&mut shop, order, "a", euros(PRICE - 500));
+        }
+        advance(&mut shop, 9);
+        assert_eq!(tickets_and_refund(&shop, order), (is_paid, 0));
+        assert_eq!(shop.sale.spendable(7), if is_paid { 100 } else { 600 });
+    }
+}
+
+#[test]
 fn closed_payment_is_final_from_level_3() {
     for (level, expected) in [(2, (true, 0)), (3, (false, PRICE))] {
         let mut shop = Shop::at_level(2, PRICES, "");

@@ -107,7 +107,7 @@ impl Sale {
                 (credit, Redemption::GiftCard { credit })
             }
             Deal::Voucher { key } => {
-                let left = Some(self.spendable(*key)).filter(|left| *left > 0);
+                let left = Some(self.spendable_for(*key, order)).filter(|left| *left > 0);
                 let credit = left.ok_or(Rejection::UnknownVoucher)?.min(total);
                 (credit, Redemption::Voucher { key: *key, credit })
             }

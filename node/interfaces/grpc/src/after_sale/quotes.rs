@@ -71,7 +71,8 @@ fn deal(
     let mut voucher_balance = 0;
     if let Some(Made::Voucher(code)) = &requested {
         let key = voucher::key_in(sale, code);
-        let balance = sale.voucher(key).filter(|balance| *balance > 0);
+        let balance = sale.voucher(key).map(|balance| balance - sale.reserved_of_voucher(key));
+        let balance = balance.filter(|balance| *balance > 0);
         voucher_balance = balance.ok_or_else(|| to_status(Rejection::UnknownVoucher))?;
         // Without a hold, the caller only wants to know the voucher's balance.
         if message.hold_id.is_empty() {
