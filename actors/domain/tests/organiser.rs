@@ -307,6 +307,25 @@ fn address_that_joins_during_a_mailing_is_not_missed() {
 }
 
 #[test]
+fn mailing_notes_every_buyer_of_a_rush() {
+    let mut actor = Actor::new();
+    actor.0.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    actor.mail(1, &[]).unwrap();
+    actor.check_mailing(1, NOW_MS, false);
+    actor.record_one_email(1, 0, Some(1));
+    let mut checksum = 0;
+    for index in 0..100 {
+        let contacts = Vec::from_iter((index * 64..(index + 1) * 64).map(|it| (it, u128::from(it) + 1)));
+        let block = Block { index, checksum: 1, contacts, replaced: Vec::new() };
+        let (event, base) = (onsale_domain::ids::SaleId(1), Mirror { checksum, erased: 0 });
+        let update = Box::new(Update { event, base, erased: 0, blocks: vec![block] });
+        actor.run(Service::UpdateCustomers { update }).unwrap();
+        checksum ^= 1;
+    }
+    assert_eq!(actor.state().mailings.all[0].late.len(), 6_400);
+}
+
+#[test]
 fn new_date_or_cancellation_pauses_a_message_that_has_not_begun() {
     let mut actor = Actor::new();
     actor.mail(1, &[]).unwrap();

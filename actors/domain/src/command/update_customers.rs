@@ -3,12 +3,13 @@
 use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
+use crate::features::Feature;
 use crate::organiser::customers::Update;
 use crate::sale::Sale;
 
 impl Sale {
     pub(super) fn update_customers(&mut self, update: &Update) -> SeatsResult {
-        let now_ms = self.now_ms;
+        let (now_ms, takes_all) = (self.now_ms, self.has(Feature::AllLateRecipients));
         let organiser = self.organiser_mut()?;
         let mut late = Vec::new();
         for mailing in &mut organiser.mailings.all {
@@ -20,7 +21,7 @@ impl Sale {
         let ended = Arc::make_mut(&mut organiser.customers).update(update, now_ms)?;
         for (mailing, keys) in late {
             for (key, is_correction) in keys {
-                Arc::make_mut(mailing).add_late(key, is_correction);
+                Arc::make_mut(mailing).add_late(key, is_correction, takes_all);
             }
         }
         for number in ended {

@@ -24,8 +24,8 @@ pub const OPEN_MAX: usize = 100;
 pub const FINISHED_MAX: usize = 200;
 /// No further recipient is tried while this many wait for another attempt.
 pub const RETRIES_MAX: usize = 2_000;
-/// The most late keys. Half of the room is kept for corrected addresses.
-pub(crate) const LATE_MAX: usize = 10_000;
+/// The most late keys before `Feature::AllLateRecipients`. Half of the room was kept for corrected addresses.
+const LATE_MAX: usize = 10_000;
 /// Further failures are only counted.
 pub const FAILURES_MAX: usize = 100;
 pub const REMINDER_MS_MAX: u64 = 30 * 86_400_000;
@@ -162,18 +162,27 @@ impl Mailing {
         Progress { id: self.content.id, step: self.step, next: self.next, ..Progress::default() }
     }
 
-    /// Notes a key that the leader may not have listed.
-    pub(crate) fn add_late(&mut self, key: Key, is_correction: bool) {
+    /// Notes a key that the leader may not have listed. Each is a customer's, so the customers bound their number.
+    pub(crate) fn add_late(&mut self, key: Key, is_correction: bool, takes_all: bool) {
         let max = if is_correction { LATE_MAX } else { LATE_MAX >> 1 };
         if self.retries.contains_key(&key) || self.late.contains(&key) {
             return;
         }
-        if self.late.len() < max {
+        if takes_all || self.late.len() < max {
             self.late.insert(key);
             self.retry_passed();
         } else if is_correction {
             self.failed = self.failed.saturating_add(1);
         }
+    }
+
+    /// Returns a copy for a query's response, without the keys that only the leader needs.
+    fn without_late(self: &Arc<Self>) -> Arc<Mailing> {
+        let mut mailing = Arc::clone(self);
+        if !mailing.late.is_empty() {
+            Arc::make_mut(&mut mailing).late.clear();
+        }
+        mailing
     }
 
     /// Makes retries of the late keys that the leader has passed.
@@ -265,7 +274,7 @@ impl Query for GetMailing {
     type Output = Option<Arc<Mailing>>;
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        organiser.mailings.get(self.id).cloned()
+        organiser.mailings.get(self.id).map(Mailing::without_late)
     }
 }
 
@@ -291,7 +300,7 @@ impl Query for ListMailings {
             });
         }
         found.sort_by_key(|it| !it.is_open());
-        found.into_iter().skip(self.skip as usize).take(self.count as usize).cloned().collect()
+        found.into_iter().skip(self.skip as usize).take(self.count as usize).map(Mailing::without_late).collect()
     }
 }
 
