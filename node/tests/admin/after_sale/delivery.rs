@@ -54,7 +54,7 @@ fn message_states(sale: &TestSale, order_id: &[u8]) -> Vec<Value> {
 
 #[test]
 fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
-    // An order from before there was an email server is never emailed.
+    // An order from before there was an email server is emailed once there is one.
     let mut sale = TestSale::open(Config::default(), "");
     let early = buy(&sale, "early");
     await_delivery(&sale, 0, 0);
@@ -77,6 +77,9 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         sale.local.kill(node);
         sale.restart(node);
     }
+
+    until("the early order is emailed", || (message_states(&sale, &early) == ["sent"]).then_some(()));
+    assert_eq!(take_recipients(), ["early@buyer.example"]);
 
     // The mock defers mail to `typo@`, and rejects mail to `gone@` permanently.
     let [typo, unknown, dismissed, delivered] = ["typo", "gone", "gone", "ada"].map(|name| buy(&sale, name));
@@ -103,7 +106,7 @@ fn default_email_starts_with_the_server_and_bad_addresses_can_be_corrected() {
         assert!(stored.contains(cause) && !stored.contains("buyer"), "{stored}");
     }
 
-    for (order, state) in [(&early, "not_sent"), (&typo, "waiting"), (&unknown, "failed"), (&delivered, "sent")] {
+    for (order, state) in [(&early, "sent"), (&typo, "waiting"), (&unknown, "failed"), (&delivered, "sent")] {
         assert_eq!(message_states(&sale, order), [state]);
     }
 

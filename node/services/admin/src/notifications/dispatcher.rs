@@ -6,6 +6,7 @@
 //!                                                     └─ Destination  renders and sends one message, within its Window
 //! ```
 
+pub(super) mod backlog;
 mod basket;
 mod destination;
 mod invoices;
@@ -233,7 +234,7 @@ impl Dispatcher {
     }
 
     /// Returns the command that switches an event's default email to a new server, or that skips its pending emails if
-    /// there is no server.
+    /// there is no server. The first server gets the recent ones that were skipped.
     async fn redirect(&self, sale: &SaleHandle, from: &OutboxCursor) -> Option<Service> {
         let organiser = self.organiser(sale.id().0)?;
         if self.default_email(&organiser, &from.destination) == NO_SERVER {
@@ -248,6 +249,7 @@ impl Dispatcher {
         let (resets, next) = read.await.ok()??;
         let destination = self.default_email(&organiser, &from.destination).to_owned();
         if destination != from.destination {
+            backlog::rewind(sale).await?;
             return Some(Service::SetDefaultEmail { destination });
         }
         // Advancing the destination's position to the end of the outbox skips the pending emails.

@@ -42,6 +42,7 @@ impl Admin {
     pub fn start_mailings(self: &Arc<Self>) {
         tokio::spawn(sender::run(Arc::clone(self)));
         tokio::spawn(reminders::run(Arc::clone(self)));
+        tokio::spawn(super::dispatcher::backlog::run(Arc::clone(self)));
     }
 
     pub async fn list_mailings(&self, caller: &Operator, query: MailingQuery) -> Answer<MailingList> {

@@ -16,7 +16,7 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::vault::Envelope;
 use onsale_post::PayloadKind;
 
-use super::dispatcher::NO_SERVER;
+use super::dispatcher::{NO_SERVER, backlog};
 use crate::Admin;
 use crate::box_office::contact;
 
@@ -51,6 +51,8 @@ impl Admin {
     /// Stores a new default destination in the sale, so that commands can use the name that the report shows.
     async fn sync_default_email(&self, event_id: u64) -> Answer<()> {
         if let Some(destination) = self.new_default_email(event_id).await? {
+            let busy = || Problem::new(Reason::Busy, "the event's emails are passing to a new mail server. Try again");
+            backlog::rewind(&self.fresh_replica(event_id).await?).await.ok_or_else(busy)?;
             self.set_default_email(event_id, destination).await?;
         }
         Ok(())

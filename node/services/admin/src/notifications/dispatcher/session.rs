@@ -301,14 +301,18 @@ impl<'a> Session<'a> {
 /// Creates the event's ticket secret. An email can be the first thing that needs a barcode.
 async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
     let now_ms = sale.read_now(|_, now_ms| now_ms).await?;
-    let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
-    // The layout of a UUIDv7: a timestamp, the version, and random bits.
-    let key = IdempotencyKey(u128::from(now_ms) << 80 | 7 << 76 | u128::from(unique));
+    let key = new_key(now_ms)?;
     let secret = onsale_auth::secret::random()?;
     propose_with_key(sale, key, Command::SetTicketSecret { secret }).await;
     let is_set = sale.read(|sale| sale.ticket_secret().is_some()).await?;
     ensure!(is_set, "the sale did not record the secret of its ticket codes");
     Ok(())
+}
+
+/// Returns a key with the layout of a UUIDv7: a timestamp, the version, and random bits.
+pub(super) fn new_key(now_ms: u64) -> anyhow::Result<IdempotencyKey> {
+    let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
+    Ok(IdempotencyKey(u128::from(now_ms) << 80 | 7 << 76 | u128::from(unique)))
 }
 
 /// Submits an idempotent command. It keeps retrying while the sale is busy, because giving up would resend messages.
