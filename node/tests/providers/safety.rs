@@ -112,6 +112,16 @@ fn test_money_is_refunded_and_bars_its_account() {
 }
 
 #[test]
+fn sandbox_serves_no_real_event_of_a_public_shop() {
+    let mut config = Config::default();
+    config.shop.enabled = false;
+    config.shop.public_url = "https://tickets.invalid".into();
+    let venue = Venue::start_with(TestEnv::new("sandbox"), 1, config);
+    let accounts = call(&venue, "GET", &format!("/v1/events/{}/payment-accounts", venue.events[0]));
+    assert_eq!(accounts["accounts"], json!([]));
+}
+
+#[test]
 fn signature_test_of_wechat_pay_is_rejected_without_an_alert() {
     let venue = Venue::open("wechatpay", 1);
     let test = Reply::text(0, "{}").header("wechatpay-signature", "WECHATPAY/SIGNTEST/abc");

@@ -245,4 +245,6 @@ check(
     assert.ok(unpayable.includes(text("browse.notice.not_online")));
     await published.kill();
   },
+  // The public URL would bar the sandbox from the other checks' events too.
+  { cluster: {} },
 );

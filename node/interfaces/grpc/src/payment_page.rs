@@ -69,7 +69,7 @@ impl Page {
             let named = partners.config.providers.named_by_event(SaleId(request.event_id));
             let is_barred = named.iter().any(|it| request.provider.is_empty() || it.name.is(&request.provider));
             let reason = match names.as_slice() {
-                _ if is_barred => format!("{}. Enter its live credentials", providers::Providers::BARRED),
+                _ if is_barred => format!("{}. Use an account with live credentials", providers::Providers::BARRED),
                 [] => "no payment provider is configured. Connect an account in the console, or add one under \
                      [[payment.providers]]"
                     .into(),

@@ -140,7 +140,7 @@ async fn read(
         }
     }
     sale.event.takes_reminders &= sale.offer.sends_email;
-    // A sandbox that is left in the configuration would give real tickets away.
+    // The nodes bar a sandbox only once this shop has announced its public URL.
     if !sale.event.test_mode && cx.config().is_published() {
         sale.offer.providers.retain(|provider| provider.kind != "sandbox");
     }

@@ -11,9 +11,9 @@ use crate::routing::Router as _;
 use crate::shops::is_public;
 
 impl Provider {
-    /// Returns whether this is an account in a real provider's test system. It makes no request.
+    /// Returns whether this is a sandbox, or an account in a real provider's test system. It makes no request.
     pub fn is_test_mode(&self) -> bool {
-        self.live_account().is_some_and(|it| it.is_test_mode())
+        self.live_account().is_none_or(|it| it.is_test_mode())
     }
 }
 
