@@ -85,11 +85,12 @@ pub fn status(sale: &Sale, id: OrderId, partner: PartnerId) -> Result<Payment, R
         allows_slow_methods: payment.allows_slow(),
         was_processing: payment.was_processing(),
         transfer: payment.transfer().map(|transfer| {
+            let account = sale.account_to_pay(transfer);
             Box::new(BankTransfer {
-                account_holder: transfer.account.holder.clone(),
-                iban: transfer.account.iban.clone(),
-                bic: transfer.account.bic.clone(),
-                bank_name: transfer.account.bank_name.clone(),
+                account_holder: account.holder.clone(),
+                iban: account.iban.clone(),
+                bic: account.bic.clone(),
+                bank_name: account.bank_name.clone(),
                 reference: transfer.reference.clone(),
                 received: payment.received(),
             })

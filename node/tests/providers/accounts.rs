@@ -17,7 +17,7 @@ use onsale_proto::channel::v1::{Payment, PaymentState};
 use serde_json::Value::Null;
 use serde_json::{Value, json};
 
-use self::site::Site;
+use self::site::{PRICES, Site};
 use crate::providers::mock_apis::{PUBLIC_URL, State};
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 
@@ -202,6 +202,21 @@ fn removed_account_stays_until_its_refunds_are_done() {
     env.server.queue_refund_webhook(0);
     site.deliver(&env, &["opera"]);
     wait_for("the account is deleted", || (remove("")["is_deleted"] == true).then_some(()));
+}
+
+#[test]
+fn test_event_takes_no_real_money() {
+    let (site, opera, _) = Site::start(1, LOOPBACK);
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&TestEnv::new("stripe")));
+    let plan = serde_json::from_str(include_str!("../plans/hall.json")).unwrap();
+    let created = site.ok(&opera.key, "POST /v1/events?name=Practice&dedupe=true&test_mode=true", plan);
+    let event = created["event_id"].as_u64().unwrap();
+    site.ok(&site.operator, &format!("PUT /v1/events/{event}/sellers"), json!({ "invited_only": false }));
+    site.local.api().set_prices(event, PRICES).unwrap();
+    site.local.api().command(event, "open").unwrap();
+    let refusal = site.start_payment(event, "opera").unwrap_err();
+    assert!(format!("{refusal:?}").contains("takes no real money"), "{refusal:?}");
+    site.start_payment(event, "onsale-test").unwrap();
 }
 
 #[test]

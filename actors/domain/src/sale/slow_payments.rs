@@ -11,7 +11,7 @@ use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::orders::{BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage};
-use crate::policy::BankTransferPolicy;
+use crate::policy::{BankAccount, BankTransferPolicy};
 use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -20,6 +20,8 @@ use crate::vault::{Envelope, Origin, VaultEntry};
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
 const RETRY_MS: u64 = 86_400_000;
+/// No country has this code.
+const TEST_IBAN: &str = "XX00TEST000000000000";
 
 impl Sale {
     /// Returns the terms of a bank transfer, if one can start now for some of the event's tickets.
@@ -36,6 +38,15 @@ impl Sale {
     pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
         let all = self.orders.payments().into_iter().flat_map(Payments::all);
         all.filter(|payment| payment.transfer().is_some())
+    }
+
+    /// Returns the account that the buyer of a transfer is shown. In test mode, it is one that no bank accepts.
+    pub fn account_to_pay(&self, transfer: &BankTransfer) -> Arc<BankAccount> {
+        if !self.rules().test_mode {
+            return Arc::clone(&transfer.account);
+        }
+        let holder = transfer.account.holder.clone();
+        Arc::new(BankAccount { holder, iban: TEST_IBAN.into(), ..BankAccount::default() })
     }
 
     /// Returns the contact of an order, or the people in its checkout while it is unpaid.

@@ -78,6 +78,13 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
 }
 
 #[test]
+fn practice_transfer_shows_no_real_account() {
+    let (shop, _, order) = checkout(POLICY, TRANSFER);
+    let shown = shop.sale.account_to_pay(payment(&shop, order).transfer().unwrap());
+    assert_ne!(onsale_domain::mod_97(&shown.iban), Some(1));
+}
+
+#[test]
 fn practice_transfer_leaves_no_real_debt() {
     for (amount, is_reset) in [(PRICE, false), (PRICE, true), (1, false), (99_000, false)] {
         let (mut shop, _, order) = checkout(POLICY, TRANSFER);

@@ -252,7 +252,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
 
 /// Lists the event's providers ahead of bank transfer, except those that are disabled or lack the currency.
 fn add_payment_providers(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Partners) {
-    let providers = partners.config.providers.of_event(SaleId(event.event_id));
+    let providers = partners.config.providers.offered_by(SaleId(event.event_id));
     // A provider without a live account is a sandbox. A test event without a sandbox gets the built-in one.
     let sandbox = (event.test_mode && providers.iter().all(|it| it.live_account().is_some()))
         .then_some((built_in::NAME, "sandbox"));

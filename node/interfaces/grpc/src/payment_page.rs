@@ -61,15 +61,20 @@ impl Page {
             request.provider = built_in::NAME.into();
             return violations.finish(Page { provider: None, event_id, options, clock_gap_ms });
         }
-        let providers = partners.config.providers.of_event(SaleId(request.event_id));
+        let providers = partners.config.providers.offered_by(SaleId(request.event_id));
         // An empty name selects the event's first provider.
         let provider = providers.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
         if provider.is_none() {
             let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
             let named = partners.config.providers.named_by_event(SaleId(request.event_id));
-            let is_barred = named.iter().any(|it| request.provider.is_empty() || it.name.is(&request.provider));
+            let withheld = named.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
             let reason = match names.as_slice() {
-                _ if is_barred => format!("{}. Use an account with live credentials", providers::Providers::BARRED),
+                _ if withheld.is_some_and(|it| !it.is_test_mode()) => {
+                    format!("an event in test mode takes no real money. Use {}, or leave test mode", built_in::NAME)
+                }
+                _ if withheld.is_some() => {
+                    format!("{}. Use an account with live credentials", providers::Providers::BARRED)
+                }
                 [] => "no payment provider is configured. Connect an account in the console, or add one under \
                      [[payment.providers]]"
                     .into(),

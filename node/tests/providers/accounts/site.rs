@@ -17,7 +17,7 @@ use crate::providers::server::Reply;
 use crate::providers::test_env::{TIMEOUT, TestEnv};
 use crate::support::partner::{hold_call, new_keys};
 
-const PRICES: &str = "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
+pub const PRICES: &str = "currency = 'CNY'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 
 pub struct Site {
     pub local: LocalCluster,

@@ -85,7 +85,11 @@ impl OrderFacts {
         }
         OrderFacts {
             recorded: sale.extensions().invoices.get(&id).map(|it| it.documents.len()),
-            transfer: sale.payment(id).and_then(|it| Some((it.transfer()?.clone(), it.money.amount))),
+            transfer: sale.payment(id).and_then(|payment| {
+                let mut transfer = payment.transfer()?.clone();
+                transfer.account = sale.account_to_pay(&transfer);
+                Some((transfer, payment.money.amount))
+            }),
             is_for_gift_cards: sale.sells_gift_cards(),
             id,
             filed,

@@ -1,5 +1,8 @@
 //! Keeps test money from buying real tickets. An account in test mode is *barred* from a real event as soon as a shop
-//! with a public URL could sell it, unless the operator allows test payments.
+//! with a public URL could sell it, unless the operator allows test payments. Conversely, a test event offers no
+//! account that takes real money.
+
+use std::sync::Arc;
 
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{OrderId, SaleId};
@@ -25,6 +28,16 @@ impl Providers {
         self.has_public_shop = is_public(url);
         self.allows_test_payments = allows_test_payments;
         self
+    }
+
+    /// Returns the accounts that buyers can choose now. An event in test mode keeps its live accounts for later.
+    pub fn offered_by(&self, sale: SaleId) -> Vec<Arc<Provider>> {
+        let mut providers = self.of_event(sale);
+        if providers.iter().any(|it| !it.is_test_mode()) && self.map().sales.get(&sale.0).is_some_and(|it| it.test_mode)
+        {
+            providers.retain(|it| it.is_test_mode());
+        }
+        providers
     }
 
     pub fn is_barred(&self, provider: &Provider, sale: SaleId) -> bool {

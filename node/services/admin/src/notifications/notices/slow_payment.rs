@@ -69,7 +69,7 @@ impl SlowPayment {
             } else {
                 Some(payment.slow_deadline_ms())
             },
-            transfer: transfer.map(|it| ((*it.account).clone(), it.reference.clone())),
+            transfer: transfer.map(|it| (BankAccount::clone(&sale.account_to_pay(it)), it.reference.clone())),
         }
     }
 }
