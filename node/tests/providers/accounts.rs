@@ -189,7 +189,7 @@ fn removed_account_stays_until_its_refunds_are_done() {
     // A paid order may still need a refund, so the account only stops taking new payments.
     assert_eq!(
         remove(""),
-        json!({ "is_deleted": false, "paid_orders": 1, "unfinished_payments": 0, "unavailable_events": [] })
+        json!({ "is_deleted": false, "is_last_account": false, "paid_orders": 1, "unfinished_payments": 0, "unavailable_events": [] })
     );
     assert!(site.start_payment(opera.event, "opera").is_err());
     assert!(site.start_payment(opera.event, "sandbox").is_err());
@@ -201,7 +201,10 @@ fn removed_account_stays_until_its_refunds_are_done() {
     env.server.store().refunds[0].state = RefundState::Done;
     env.server.queue_refund_webhook(0);
     site.deliver(&env, &["opera"]);
-    wait_for("the account is deleted", || (remove("")["is_deleted"] == true).then_some(()));
+    // Without the account, the organiser's takings would go to the operator.
+    wait_for("no payment needs the account", || (remove("")["is_last_account"] == true).then_some(()));
+    assert!(site.start_payment(opera.event, "sandbox").is_err());
+    assert_eq!(remove("?use_shared_accounts=true")["is_deleted"], true);
 }
 
 #[test]

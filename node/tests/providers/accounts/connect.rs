@@ -162,7 +162,7 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
     // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
     let no_fee = json!({ "settings": { "fee_percent": 0 } });
     site.ok(&site.operator, SAVE_ACCOUNT, no_fee);
-    let delete = "DELETE /v1/payment-accounts/opera?force=true";
+    let delete = "DELETE /v1/payment-accounts/opera?force=true&use_shared_accounts=true";
     assert_eq!(site.ok(&site.operator, delete, Null)["is_deleted"], true);
     let ledger = format!("/v1/events/{}/ledger", opera.event);
     let payout = || {

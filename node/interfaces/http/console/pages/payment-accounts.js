@@ -11,19 +11,28 @@ import { t } from "../text.js";
 /**
  * @param {Page} page
  * @param {Api["PaymentAccount"]} account
- * @param {boolean} force
+ * @param {{force?: boolean, use_shared_accounts?: boolean}} choices
  * @param {string} key
  * @returns {Promise<void>}
  */
-async function remove(page, account, force, key) {
-  const { is_deleted, unfinished_payments, paid_orders } = await send(
+async function remove(page, account, choices, key) {
+  const { is_deleted, is_last_account, unfinished_payments, paid_orders } = await send(
     "DELETE",
-    `${pathOf(account.name)}?force=${force}`,
+    `${pathOf(account.name)}?force=${Boolean(choices.force)}&use_shared_accounts=${Boolean(choices.use_shared_accounts)}`,
     undefined,
     key,
   );
   await page.reload();
   if (is_deleted) return notify(t("accounts.deleted"));
+  if (is_last_account) {
+    formDialog(
+      t("accounts.kept.title"),
+      h("p", {}, t("accounts.kept.last")),
+      (_, newKey) => remove(page, account, { ...choices, use_shared_accounts: true }, newKey),
+      submit(t("accounts.use_shared"), "danger"),
+    );
+    return;
+  }
   // The server only deactivated the account, because payments or refunds may still need it. Forced deletion is offered
   // on a second attempt, when the account was already inactive, and never while payments are unfinished.
   const why = unfinished_payments ? "unfinished" : paid_orders ? "paid" : "unavailable";
@@ -32,7 +41,7 @@ async function remove(page, account, force, key) {
   formDialog(
     t("accounts.kept.title"),
     [explanation, callout("warn", t("accounts.force.hint"))],
-    (_, newKey) => remove(page, account, true, newKey),
+    (_, newKey) => remove(page, account, { force: true }, newKey),
     submit(t("accounts.force"), "danger"),
   );
 }
@@ -88,7 +97,7 @@ function accountCard(page, list, account) {
           formDialog(
             titleOf(account),
             mutedText(t("accounts.remove.hint")),
-            (_, key) => remove(page, account, false, key),
+            (_, key) => remove(page, account, {}, key),
             submit(t("remove"), "danger"),
           ),
         "ghost danger",

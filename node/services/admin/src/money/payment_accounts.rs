@@ -67,12 +67,16 @@ pub struct AccountTestQuery {
 pub struct RemovalQuery {
     /// Deletes the account even if paid orders could need a refund later, or an event is unavailable.
     pub force: bool,
+    /// Deletes the organiser's last account, although its buyers then pay into the operator's shared accounts.
+    pub use_shared_accounts: bool,
 }
 
 /// An account that is not deleted takes no new payments, and continues to refund and to receive webhooks.
 #[derive(Serialize, JsonSchema)]
 pub struct AccountRemoval {
     pub is_deleted: bool,
+    /// It is kept only because the organiser has no other, and `use_shared_accounts` was not set.
+    pub is_last_account: bool,
     /// Payments that are open, unmatched or due to be refunded. These always keep the account.
     pub unfinished_payments: u64,
     /// Paid orders of events that are not archived.
@@ -211,7 +215,10 @@ pub async fn remove(caller: &Caller, name: &str, query: RemovalQuery) -> Answer<
     }
     let mut removal = events::usage(caller, &account).await?;
     let is_unused = removal.paid_orders == 0 && removal.unavailable_events.is_empty();
-    removal.is_deleted = removal.unfinished_payments == 0 && (is_unused || query.force);
+    let is_needed = removal.unfinished_payments > 0 || !(is_unused || query.force);
+    removal.is_last_account =
+        !is_needed && !query.use_shared_accounts && admin.providers().is_replaced_by_shared(&account);
+    removal.is_deleted = !is_needed && !removal.is_last_account;
     if removal.is_deleted {
         // An account without a kind is deleted from the map.
         let tombstone = PutPaymentAccount {

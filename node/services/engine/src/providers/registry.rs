@@ -160,6 +160,17 @@ impl Providers {
         self.allowed(map, organiser, organiser.is_empty() || !has_own)
     }
 
+    /// Returns whether an organiser's events would default to shared accounts if this one were deleted.
+    pub fn is_replaced_by_shared(&self, account: &PutPaymentAccount) -> bool {
+        let (map, organiser) = (self.map(), account.organiser.as_str());
+        let owners = Vec::from_iter(self.visible_configured(&map).map(|(_, owner)| owner));
+        !organiser.is_empty()
+            && account.kind != stored::PLATFORM
+            && map.payment_accounts_of(organiser).all(|it| it.name == account.name || it.kind == stored::PLATFORM)
+            && owners.contains(&None)
+            && !owners.contains(&Some(organiser))
+    }
+
     /// Returns the accounts to which an organiser's events can be bound.
     pub fn allowed<'a>(&'a self, map: &'a Map, organiser: &'a str, with_shared: bool) -> Vec<&'a str> {
         let configured =

@@ -115,6 +115,7 @@ pub(super) async fn usage(caller: &Caller, account: &PutPaymentAccount) -> Resul
     let unmatched = unmatched_payments.filter(|id| id.provider == account.name).count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
+        is_last_account: false,
         unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),
         paid_orders: usages().map(|it| it.paid_orders).sum(),
         unavailable_events: unavailable.iter().map(|it| it.event_id).collect(),
