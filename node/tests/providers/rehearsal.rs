@@ -175,6 +175,17 @@ fn rehearsal_names_each_planted_misconfiguration() {
 }
 
 #[test]
+#[ignore = "slow: waits for an opening"]
+fn on_sale_is_paused_if_nobody_can_pay() {
+    let venue = Venue::start();
+    venue.stripe.server.store().denied = vec!["POST /v1/checkout/sessions"];
+    venue.rehearse();
+    let [lobby_at, opens_at] = [2, 20].map(|it| time_in(Duration::from_secs(it)));
+    venue.call("POST", &venue.path("/queue"), json!({ "lobby_at": lobby_at, "opens_at": opens_at }));
+    wait_for("the sale is paused", || (venue.get("")["phase"] == "paused").then_some(()));
+}
+
+#[test]
 #[ignore = "slow: waits for several rounds of the schedule"]
 fn on_sale_is_rehearsed_once_and_its_failure_is_reported() {
     let mut venue = Venue::start();

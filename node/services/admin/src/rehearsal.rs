@@ -11,6 +11,7 @@
 mod accounts;
 mod browser;
 mod console;
+mod hold;
 mod proxy;
 mod report;
 mod run;

@@ -200,7 +200,7 @@ email-rehearsal_test-title = Test message: the rehearsal for { $title }
 email-rehearsal_test-text = Onsale is rehearsing the sale of { $title }, as it does on request and in the hour before a scheduled on-sale. This message shows that email delivery works. The other results are in the event's checklist.
 
 email-rehearsal_failed-title = The rehearsal for { $title } failed
-email-rehearsal_failed-text = The sale opens within an hour. These steps failed: { $steps }. The sale will still open unless you postpone it.
+email-rehearsal_failed-text = The sale opens within an hour. These steps failed: { $steps }. If none of its payment accounts works by then, it is paused until you resume it. Otherwise it opens unless you postpone it.
 email-rehearsal_failed-button = See the causes and remedies
 
 email-rehearsal_step-event = The event's prices and dates

@@ -198,7 +198,7 @@ email-rehearsal_test-title = 测试消息：{ $title } 的开售演练
 email-rehearsal_test-text = Onsale 正在为 { $title } 进行开售演练。演练可手动发起，也会在定时开售前一小时内自动进行。收到此邮件说明邮件可以正常送达。其他结果请查看活动清单。
 
 email-rehearsal_failed-title = { $title } 的开售演练未通过
-email-rehearsal_failed-text = 活动将在一小时内开售。以下步骤未通过：{ $steps }。如不推迟，活动仍会按时开售。
+email-rehearsal_failed-text = 活动将在一小时内开售。以下步骤未通过：{ $steps }。如果届时所有收款账户都无法使用，销售将暂停，直到您手动恢复；否则，如不推迟，活动仍会按时开售。
 email-rehearsal_failed-button = 查看原因和处理方法
 
 email-rehearsal_step-event = 活动的票价和日期

@@ -43,6 +43,7 @@ pub(super) use self::destination::{Destination, storable};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
 use self::session::Session;
+pub(crate) use self::session::new_key;
 use super::messages::Resources;
 
 /// The default destination while no email server is configured. No configuration can use this name.

@@ -39,10 +39,17 @@ impl Admin {
     async fn rehearse_on_sales(self: Arc<Self>, language: String) {
         // Prevents repeats when the map drops a result, or cannot store it.
         let mut done = BTreeSet::<(u64, i64)>::new();
+        let mut rechecked = BTreeSet::<(u64, i64)>::new();
         while !*self.parts.leaving.borrow() {
             let current = self.read_on_sales().await;
             let previous = std::mem::replace(&mut *lock(&self.sale_rehearsals.on_sales), current.clone());
             done.retain(|(_, opens_at_ms)| *opens_at_ms > self.now_ms() as i64);
+            rechecked.retain(|it| current.contains(it));
+            let mut due = Vec::from_iter(current.iter().copied());
+            due.retain(|it| self.opens_after_failure(it.0, it.1) && rechecked.insert(*it));
+            if !due.is_empty() {
+                tokio::spawn(Arc::clone(&self).hold_unpayable(due));
+            }
             // An event waits for one round, so that one which is just being set up is not reported.
             for (event_id, opens_at_ms) in &current & &previous {
                 if !done.contains(&(event_id, opens_at_ms))

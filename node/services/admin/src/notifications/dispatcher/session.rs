@@ -310,7 +310,7 @@ async fn make_ticket_secret(sale: &SaleHandle) -> anyhow::Result<()> {
 }
 
 /// Returns a key with the layout of a UUIDv7: a timestamp, the version, and random bits.
-pub(super) fn new_key(now_ms: u64) -> anyhow::Result<IdempotencyKey> {
+pub(crate) fn new_key(now_ms: u64) -> anyhow::Result<IdempotencyKey> {
     let unique = u64::from_le_bytes(onsale_auth::secret::random()?);
     Ok(IdempotencyKey(u128::from(now_ms) << 80 | 7 << 76 | u128::from(unique)))
 }
