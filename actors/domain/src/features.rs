@@ -162,6 +162,7 @@ features! {
     5 AbandonedTransfers "A buyer can give up a bank transfer and keep the seats, to pay in another way.";
     5 ReservedVouchers "A voucher's part of an order is reserved while a bank transfer or a debit is awaited for the rest.";
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
+    5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }
 
 impl Feature {

@@ -119,6 +119,9 @@ pub struct DestinationConfig {
     pub organiser: String,
     /// The maximum number of messages per second.
     pub per_s: u32,
+    /// The emails that the provider accepts in a day, or 0 for any number. Mailings leave a fifth of them for tickets.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub per_day: Option<u32>,
     /// The number of messages that a node sends at once. The method of the same name supplies the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<usize>,
@@ -204,6 +207,7 @@ impl Default for DestinationConfig {
             oauth: None,
             connections: None,
             per_s: 100,
+            per_day: None,
             timeout_ms: 10_000,
         }
     }

@@ -20,6 +20,7 @@ pub struct MailServer<'a> {
     pub sender: &'a str,
     /// Whether an operator has set it up, so that its host may be private.
     pub is_trusted: bool,
+    pub per_day: Option<u32>,
 }
 
 impl MailServer<'_> {
@@ -51,6 +52,7 @@ impl MailServer<'_> {
             secret: self.password.into(),
             from: self.sender.into(),
             oauth,
+            per_day: self.per_day,
             connections: Some(CONNECTIONS),
             ..DestinationConfig::default()
         };

@@ -56,3 +56,6 @@ pub const ROOM_IS_FAIR: bool = true;
 pub const PASS_TICKETS: u16 = 8;
 /// The tickets that it allows in a fair room, once there are too few for everybody who waits.
 pub const SCARCE_PASS_TICKETS: u16 = 4;
+
+/// The emails that an unknown mail provider is assumed to accept in a day, so that a campaign leaves some for tickets.
+pub const EMAILS_PER_DAY: u32 = 1_000;

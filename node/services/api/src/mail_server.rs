@@ -29,6 +29,10 @@ pub struct MailServer {
     /// Logs in as `username` with XOAUTH2, instead of a password.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub oauth: Option<MailOAuth>,
+    /// The emails that the provider accepts in a day, or 0 for any number. Messages and campaigns leave a fifth of them
+    /// for tickets. Omit it to keep the host's stored quota. A new host gets that of Google or Microsoft, or else 1,000.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub per_day: Option<u32>,
 }
 
 /// An OAuth 2.0 client. Its two secrets are never returned. Omit both to keep the stored ones, which needs every
@@ -155,6 +159,7 @@ impl From<&pb::PutMailServer> for MailServer {
             username: stored.username.clone(),
             password: String::new(),
             sender: stored.sender.clone(),
+            per_day: stored.per_day,
             oauth,
         }
     }

@@ -33,7 +33,7 @@ export function oauthSettings({ method, tenant, token_url, scope, client_id, cli
 /**
  * Returns the form's values for a stored server.
  * @param {Api["MailSettings"]["server"]} server
- * @returns {Record<string, string | number | undefined>}
+ * @returns {Record<string, string | number | null | undefined>}
  */
 function storedValues(server) {
   if (!server) return { method: "password" };

@@ -72,6 +72,7 @@ export async function mailServerForm({ page, query, saved }) {
         { ...textAttributes, required: true, value: server?.sender, inputmode: "email" },
         t("smtp.sender.hint"),
       ),
+      input(t("smtp.per_day"), "per_day", { type: "number", min: 0, value: server?.per_day }, t("smtp.per_day.hint")),
       h("hr"),
       input(
         t("smtp.to"),
@@ -81,7 +82,7 @@ export async function mailServerForm({ page, query, saved }) {
       ),
     ],
     [submit(t("smtp.save")), server && button(t("smtp.remove"), confirmRemove, "ghost danger")],
-    async ({ to, host, port, security, username, password, sender, ...client }, key) => {
+    async ({ to, host, port, security, username, password, sender, per_day, ...client }, key) => {
       /** @type {Api["MailServerInput"]} */
       const settings = {
         host,
@@ -90,6 +91,7 @@ export async function mailServerForm({ page, query, saved }) {
         username,
         password,
         sender,
+        per_day: per_day ? Number(per_day) : undefined,
         oauth: oauthSettings(client),
       };
       let outcome = t("smtp.saved", { to });

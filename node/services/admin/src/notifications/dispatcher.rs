@@ -39,7 +39,7 @@ use onsale_units::Message;
 use prometheus::Registry;
 use tokio::sync::watch;
 
-pub(super) use self::destination::{Destination, storable};
+pub(super) use self::destination::{Destination, known_quota, storable};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;
 use self::session::Session;

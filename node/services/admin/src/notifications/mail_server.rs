@@ -1,13 +1,16 @@
 //! Reads, tests and stores an organiser's mail server.
 
+use onsale_api::defaults;
 use onsale_api::mail_server::{MailServer, MailSettings, TestMailServer};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
+use onsale_domain::Feature;
 use onsale_engine::master_key::mail_context;
 use onsale_proto::log::v1::PutMailServer;
 use onsale_proto::log::v1::map_change::Change;
 
+use super::dispatcher::known_quota;
 use crate::refusals::internal;
 use crate::{Admin, organiser};
 
@@ -67,6 +70,7 @@ impl Admin {
             .map_err(|_| Problem::new(Reason::Forbidden, onsale_units::message!("smtp.expires")))?;
         put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
         let old = self.map().mail_servers.get(&put.organiser).cloned();
+        put.per_day = self.daily_quota(server.per_day, &put, old.as_ref())?;
         if !secret.is_empty() {
             let master = self.shop_master().await.map_err(|reason| {
                 let reason = format!("cannot encrypt the password: {reason}");
@@ -84,5 +88,22 @@ impl Admin {
             return Err(Problem::bad_request(reason));
         }
         Ok(put)
+    }
+
+    /// Returns the quota to store, if the request names one or the provider is new and unknown.
+    fn daily_quota(
+        &self,
+        asked: Option<u32>,
+        new: &PutMailServer,
+        old: Option<&PutMailServer>,
+    ) -> Result<Option<u32>, Problem> {
+        if let Err(unfinished) = self.require_level(Feature::DailyQuotas.level()) {
+            return asked.map_or(Ok(None), |_| Err(unfinished));
+        }
+        Ok(asked.or(match old.filter(|old| old.host == new.host) {
+            Some(old) => old.per_day,
+            None if known_quota(&format!("smtp://{}", new.host), &new.username).is_some() => None,
+            None => Some(defaults::EMAILS_PER_DAY),
+        }))
     }
 }

@@ -158,6 +158,7 @@ impl Dispatcher {
             password: &password,
             sender: &server.sender,
             is_trusted: server.is_trusted,
+            per_day: server.per_day,
         };
         let (client_secret, refresh_token) = password.split_once('\n').unwrap_or((&password, ""));
         let oauth = server.oauth.clone().map(|it| OAuthConfig {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::BreakerState;
-use onsale_post::{DeliveryError, Notification};
+use onsale_post::{DeliveryError, DestinationConfig, Notification};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
@@ -22,8 +22,7 @@ const TICK: Duration = Duration::from_millis(1);
 const SLOW_HOST: &str = "://smtp.office365.com";
 const SLOW_INTERVAL: Duration = Duration::from_secs(2);
 const DAY: Duration = Duration::from_secs(86_400);
-const QUOTA_USED: &str =
-    "the rest of the mail provider's daily quota is kept for tickets. Wait, or use a bulk email service";
+const QUOTA_USED: &str = "the rest of the mail provider's daily quota is kept for tickets. Wait, or enter a higher quota for the mail server";
 
 pub(super) struct Share {
     connections: Arc<Semaphore>,
@@ -49,18 +48,24 @@ impl Share {
     }
 }
 
-/// Returns four fifths of the emails that a known provider takes from one mailbox in a day.
-fn daily_share(server: &str, user: &str) -> Option<usize> {
+/// Returns four fifths of a destination's daily quota, if it has one.
+fn daily_share(config: &DestinationConfig) -> Option<usize> {
+    let quota = config.per_day.or_else(|| known_quota(&config.to, &config.user))?;
+    (quota > 0).then_some((quota - quota / 5) as usize)
+}
+
+/// Returns how many emails a known provider takes from one mailbox in a day. `server` is its URL.
+pub(crate) fn known_quota(server: &str, user: &str) -> Option<u32> {
     let (server, user) = (server.to_ascii_lowercase(), user.to_ascii_lowercase());
     if server.contains("://smtp.gmail.com") {
         let is_workspace = user.split_once('@').is_some_and(|it| !matches!(it.1, "gmail.com" | "googlemail.com"));
-        return Some(if is_workspace { 1_600 } else { 400 });
+        return Some(if is_workspace { 2_000 } else { 500 });
     }
-    server.contains(SLOW_HOST).then_some(8_000)
+    server.contains(SLOW_HOST).then_some(10_000)
 }
 
 fn count_turn(recent: &mut VecDeque<Instant>, max: usize, now: Instant) -> Result<(), &'static str> {
-    recent.retain(|at| now.duration_since(*at) < DAY);
+    recent.drain(..recent.partition_point(|at| now.duration_since(*at) >= DAY));
     if recent.len() >= max {
         return Err(QUOTA_USED);
     }
@@ -84,7 +89,7 @@ impl Destination {
             sleep_until(start).await;
         }
         let connection = Arc::clone(&self.connections).acquire_owned().await.map_err(|_| STOPPING)?;
-        if let Some(max) = daily_share(&self.config.to, &self.config.user) {
+        if let Some(max) = daily_share(&self.config) {
             let mut recent = self.bulk.recent.lock().await;
             count_turn(&mut recent, max, Instant::now())?;
         }
@@ -126,8 +131,16 @@ mod tests {
 
     #[test]
     fn mailings_leave_a_part_of_the_daily_quota() {
-        assert_eq!(daily_share("smtps://mail.example", "box@opera.example"), None);
-        let max = daily_share("smtps://SMTP.gmail.com", "box@opera.example").unwrap();
+        let share = |to: &str, per_day| {
+            daily_share(&DestinationConfig {
+                to: to.into(),
+                user: "box@opera.example".into(),
+                per_day,
+                ..Default::default()
+            })
+        };
+        assert_eq!([None, Some(0), Some(300)].map(|it| share("smtps://mail.example", it)), [None, None, Some(240)]);
+        let max = share("smtps://SMTP.gmail.com", None).unwrap();
         let (mut recent, now) = (VecDeque::new(), Instant::now());
         let granted = (0..2_000).filter(|_| count_turn(&mut recent, max, now).is_ok()).count();
         assert_eq!(granted, 1_600);
