@@ -1,7 +1,7 @@
 //! Writes credits and reversals to the organiser's bank book, and checks that each reaches its order once.
 
 use onsale_domain::Money;
-use onsale_domain::command::Service;
+use onsale_domain::command::{PaymentNote, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::organiser::bank::{Booking, Share, Transfer};
 
@@ -9,9 +9,13 @@ use super::Actors;
 use super::draw::Draw;
 use super::fixture::REHEARSAL;
 
-/// Books the price, a part of it, or its reversal. An event refuses money for an order without a transfer.
+/// Books the price, a part of it, or its reversal, unless the buyer gives the transfer up. An event refuses money for
+/// an order without a transfer.
 pub fn generate(d: &Draw<'_>) -> Option<()> {
     let payment = d.pick(d.sale.bank_transfers());
+    if let Some(it) = payment.filter(|_| d.one_in(8)) {
+        return d.send(Service::NotePayment { order: it.order, provider: it.provider, note: PaymentNote::Abandoned });
+    }
     let (order, price) = payment.map_or((OrderId(1), 100), |it| (it.order, it.money.amount));
     book(d, order, d.pick([price, price / 2, -price, -price / 2])?)
 }
