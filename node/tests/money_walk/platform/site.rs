@@ -118,6 +118,7 @@ impl Site {
             let start = (!sells_cards).then(|| time_in(Duration::from_secs(30 * 86_400)));
             let body = json!({ "name": "Walk", "organiser": organiser, "starts_at": start, "plan": plan });
             let id = self.ok(PLATFORM, "POST", "events", body)["event_id"].as_u64().unwrap();
+            self.ok(PLATFORM, "PUT", &format!("events/{id}/sellers"), json!({ "invited_only": false }));
             // The club's dates collect transfers in the platform's bank account.
             let bank = if organiser == CLUB { PLATFORM } else { OPERA };
             let event = Event { id, organiser, bank };
