@@ -22,3 +22,4 @@ pub mod shape;
 pub mod shop;
 pub mod step;
 pub mod unfinished;
+mod upgrade_steps;

@@ -91,10 +91,14 @@ fn roles_see_only_records_of_resources_they_may_read() {
     assert_eq!(commands(&search(&auditor, "route=/close").json()), [""; 0], "an unauthorised call is not recorded");
 
     let own = search(&own_key, "").json();
-    // The organiser sees their event and the creation of their own key, but not the other two keys.
+    // The organiser sees their event, who may sell it, and the creation of their own key, but not the other two keys.
     let records = own["records"].as_array().unwrap().iter();
+    let (seller_records, records): (Vec<_>, Vec<_>) =
+        records.partition(|record| record["change"]["command"] == "change_sellers");
+    assert!(json!(seller_records).to_string().contains(&format!("sell event {ours}")), "{seller_records:?}");
+    assert_eq!(seller_records.len(), 1, "{seller_records:?}");
     let (key_records, event_records): (Vec<_>, Vec<_>) =
-        records.partition(|record| record["change"]["command"] == "put_key");
+        records.into_iter().partition(|record| record["change"]["command"] == "put_key");
     assert_eq!(key_records.len(), 1, "{key_records:?}");
     assert!(key_records[0].to_string().contains(&key_id), "{key_records:?}");
     let audited = search(&auditor, &format!("event_id={ours}")).json();

@@ -14,6 +14,7 @@ fn one_statement_pays_all_events_and_lists_the_rest() {
     let orders = [(OPERA, false), (OPERA, false), (OPERA, true), (CIRCUS, false)].map(|(organiser, is_test)| {
         let path = format!("/v1/events?name=Aida&test_mode={is_test}&dedupe=true&organiser={organiser}");
         let event = node.post(&path, HALL)["event_id"].as_u64().unwrap();
+        node.admit_all(event);
         node.put_on_sale(event);
         (event, node.start_transfer(event))
     });

@@ -93,6 +93,7 @@ fn card_pays_in_parts_and_is_refunded_only_unspent() {
 fn card_keeps_its_code_unless_somebody_receives_the_new_one() {
     let node = &TestNode::start();
     let seller = add_seller(node);
+    node.admit_all(seller);
     // The counter never shows the code of a card that a partner has sold.
     let sold = id_text(&node.order(card_hold(seller)));
     let ticket = format!("/v1/events/{seller}/orders/{sold}/tickets/1");

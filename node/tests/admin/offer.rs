@@ -116,6 +116,7 @@ fn listings_carry_pictures_names_and_facets(node: &TestNode) {
         "city": "Köln",
         "texts": { "zh": { "names": { "Köln": "科隆" } } },
         "media": [{ "upload": picture }],
+        "draft": false,
     });
     // The picture belongs to `OPERA`. Others cannot use it, and it cannot be deleted while it is in use.
     for (organiser, status) in [(OPERA, 200), (OPERA, 200), (CIRCUS, 400)] {

@@ -68,6 +68,7 @@ fn references_repeat_calls_and_find_only_the_callers_orders() {
         let plan = String::from_utf8(onsale_tools::load::venue::plan("Hall", 1, 100)).unwrap();
         let created = node.post(&format!("/v1/events?name=Aida&test_mode=true&organiser={organiser}"), &plan);
         let event = created["event_id"].as_u64().unwrap();
+        node.admit_all(event);
         let prices = "currency = 'EUR'\ntype = { id = 'adult' }\nprices = { Any = 50 }";
         node.put(&format!("/v1/events/{event}/prices"), prices);
         node.post(&format!("/v1/events/{event}/open"), "");

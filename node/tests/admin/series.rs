@@ -261,7 +261,7 @@ fn copy_moves_slots_and_offers_and_is_made_once() {
     assert_eq!(read("/listing")["draft"], true);
 
     // A late retry undoes no edit.
-    node.put(&format!("{path}/listing"), "{}");
+    node.put(&format!("{path}/listing"), r#"{"draft": false}"#);
     node.put(&format!("{path}/prices"), &prices("2083-04-01T12:00:00Z"));
     assert_eq!(copy(), copied);
     assert_eq!(read("/listing")["draft"], false);

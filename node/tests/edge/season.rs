@@ -29,7 +29,7 @@ fn apply(node: &Node, (from, to): (&str, &str)) -> Result<Value, String> {
     let config = Path::new(env!("CARGO_MANIFEST_DIR")).join("../config");
     let text = std::fs::read_to_string(config.join("events/season.toml")).unwrap();
     assert!(text.contains(from), "{from}");
-    let text = text.replacen(from, to, 1);
+    let text = format!("invited_only = false\n{}", text.replacen(from, to, 1));
     let text = text.replace("\"../", &format!("\"{}/", config.display()));
     let file = tempfile::NamedTempFile::new().unwrap();
     std::fs::write(&file, text).unwrap();

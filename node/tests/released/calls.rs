@@ -11,7 +11,7 @@ use super::player::{Player, TIMEOUT, back_off};
 use super::release::{LATEST, Release};
 use super::services::Services;
 use super::step::{Outcome, Step};
-use super::{metrics, shape};
+use super::{metrics, shape, upgrade_steps};
 use crate::support::nodes::start_program;
 use crate::support::program::ONSALE;
 
@@ -70,6 +70,7 @@ pub fn replay(player: &mut Player, script: &str) {
             let (Some(current), Some(released)) = (player.play(&step), &step.answer) else {
                 return (Vec::new(), false);
             };
+            upgrade_steps::follow(player, &step, &current);
             // A node's index or cluster map may lag briefly, and a group may be electing a leader.
             let may_retry = step.is_read_only() || released.is_success() && !current.is_success();
             (differences(&step, released, &current), may_retry)

@@ -182,6 +182,11 @@ impl TestNode {
         created.json()["event_id"].as_u64().unwrap_or_else(|| panic!("{}", created.text()))
     }
 
+    /// Lets every partner sell an event.
+    pub fn admit_all(&self, event: impl std::fmt::Display) {
+        self.put(&format!("/v1/events/{event}/sellers"), r#"{"invited_only": false}"#);
+    }
+
     pub fn put_on_sale(&self, event: u64) {
         self.put(&format!("/v1/events/{event}/prices"), PRICES);
         self.post(&format!("/v1/events/{event}/open"), "");

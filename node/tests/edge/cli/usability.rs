@@ -139,7 +139,8 @@ fn gate_restarts_offline_by_event_name() {
 async fn lists_show_dates_states_and_totals() {
     let node = Node::start(|_| {});
     let [_, event, _] = [("C", 3), ("A", 1), ("B", 2)].map(|(name, day)| create(&node, name, day));
-    for line in ["prices set a PRICES", "events open a", "returns cancel-event b --name B"] {
+    for line in ["prices set a PRICES", "agents restrict a --undo", "events open a", "returns cancel-event b --name B"]
+    {
         ctl(&node, line);
     }
     let rows = ["A 2077-06-01 19:30 UTC open", "B 2077-06-02 19:30 UTC cancelled", "C 2077-06-03 19:30 UTC announced"];

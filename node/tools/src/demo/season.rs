@@ -191,7 +191,7 @@ async fn run_buyers(
 /// Creates the example's events with `events apply`, as an organiser would. Returns their IDs. They are not open yet.
 fn create_events(program: &Path, local: &LocalCluster) -> anyhow::Result<Vec<u64>> {
     let dir = tempfile::tempdir().context("cannot create a directory for the example")?;
-    let season = SEASON.replace("open = true", "open = false");
+    let season = SEASON.replace("open = true", "open = false\ninvited_only = false");
     for (part, name, text) in
         [("events", "season.toml", season.as_str()), ("prices", "season.toml", PRICES), ("plans", "theatre.json", PLAN)]
     {

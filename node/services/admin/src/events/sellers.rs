@@ -67,7 +67,8 @@ impl Admin {
             return change.await;
         }
         self.require_owner()?;
-        self.choose_unsafely(&organiser, &["all partners may sell"], Box::pin(change)).await
+        let choice = format!("all partners may sell event {event_id}");
+        self.choose_unsafely(&organiser, &[&choice], Box::pin(change)).await
     }
 
     /// Decides who sells a new event, as its default or its source does. The creation has its own audit record.
