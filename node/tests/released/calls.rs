@@ -65,7 +65,8 @@ pub fn start(release: Release, program: &Path) -> Player {
 /// Plays a script, and compares the answers with those of the release.
 pub fn replay(player: &mut Player, script: &str) {
     let (release, mut broken) = (player.release, Vec::new());
-    for step in release.lines::<Step>(script) {
+    for mut step in release.lines::<Step>(script) {
+        upgrade_steps::prepare(release, &mut step);
         broken.extend(eventually(|| {
             let (Some(current), Some(released)) = (player.play(&step), &step.answer) else {
                 return (Vec::new(), false);

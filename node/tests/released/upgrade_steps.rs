@@ -1,6 +1,7 @@
 //! Takes the changelog's upgrade steps for a recorded program. The recorded files stay as they are.
 
 use super::player::Player;
+use super::release::{D47903F1, Release};
 use super::step::{Outcome, Step};
 
 /// Follows a step that has been played. The recorded partners' keys are not bound to an organiser, so each new event
@@ -14,5 +15,13 @@ pub fn follow(player: &mut Player, step: &Step, outcome: &Outcome) {
         let call = format!("PUT /v1/events/{}/sellers", outcome.body["event_id"]);
         let admit = Step { call, body: serde_json::json!({ "invited_only": false }), ..Step::default() };
         assert!(player.play(&admit).is_some_and(|it| it.is_success()));
+    }
+}
+
+/// Adapts a step before it is played. A statement's lines must not be in the future, and the data that 0.3 recorded in
+/// 2098 is opened with today's clock.
+pub fn prepare(release: Release, step: &mut Step) {
+    if release == D47903F1 && step.call.ends_with("/bank-transfers/statement") {
+        step.text = step.text.replace("2098-12-01,", "2026-09-01,");
     }
 }
