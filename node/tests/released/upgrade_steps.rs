@@ -24,4 +24,8 @@ pub fn prepare(release: Release, step: &mut Step) {
     if release == D47903F1 && step.call.ends_with("/bank-transfers/statement") {
         step.text = step.text.replace("2098-12-01,", "2026-09-01,");
     }
+    // This program relies on refunds that last until the end.
+    if step.call.ends_with("/terms/preview") {
+        step.body["policy"]["values"]["returns"] = serde_json::json!({ "until": "end" });
+    }
 }
