@@ -1,5 +1,7 @@
 //! `onsale ctl safety`: lists the unsafe settings, and fixes them.
 
+use std::collections::BTreeSet;
+
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
@@ -29,17 +31,25 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
     let Some(Safety::Fix { kind, event, subject }) = verb else {
         return show(settings);
     };
+    let kinds = BTreeSet::from_iter(settings.iter().map(|it| it.kind.clone()));
     settings.retain(|it| {
         it.kind.eq_ignore_ascii_case(&kind.replace('-', "_"))
             && event.is_none_or(|id| it.event_id == Some(id))
             && subject.as_ref().is_none_or(|subject| it.subject == *subject)
     });
-    ensure!(!settings.is_empty(), "no such setting is unsafe. List them with `onsale ctl safety`");
-    for UnsafeSetting { fix, remedy, .. } in &settings {
+    let kinds = if kinds.is_empty() { "none".to_owned() } else { Vec::from_iter(kinds).join(", ") };
+    ensure!(!settings.is_empty(), "no unsafe setting matches {kind:?}. The kinds that you have are: {kinds}");
+    // One setting that cannot be fixed must not hold up the others.
+    let mut failures = Vec::new();
+    for UnsafeSetting { fix, remedy, subject, .. } in &settings {
         let fix =
             fix.as_ref().with_context(|| format!("this setting is in the nodes' configuration files: {remedy}"))?;
-        client.call(&fix.method, &fix.path, &fix.body)?;
+        if let Err(error) = client.call(&fix.method, &fix.path, &fix.body) {
+            failures.push(format!("\n  {subject}: {error:#}"));
+        }
     }
+    let fixed = settings.len() - failures.len();
+    ensure!(failures.is_empty(), "fixed {fixed} of {}. These failed:{}", settings.len(), failures.concat());
     Ok(Output::done(&format!("fixed {}", tables::pluralise(settings.len(), "setting"))))
 }
 

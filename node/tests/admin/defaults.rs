@@ -91,6 +91,8 @@ fn partner_needs_an_invitation_or_a_key_for_the_organiser() {
     let sells = |node: &TestNode, event| node.shop_send("place_hold", best_hold(event, 1)).is_ok();
     assert!(!sells(&node, event));
     assert!(sells(&node, without_organiser));
+    node.call_ok("PATCH", &format!("/v1/events/{without_organiser}"), &json!({ "organiser": OPERA }).to_string());
+    assert!(!sells(&node, without_organiser), "its first organiser has not invited the partner");
     node.add_key(json!({ "partner_id": 1, "organiser": CIRCUS }));
     assert!(!sells(&node, event));
     node.add_key(json!({ "partner_id": 1, "organiser": OPERA }));
@@ -107,15 +109,20 @@ fn opening_publishes_an_event_unless_it_was_made_a_draft() {
     let is_draft = |event| node.get(&path(event, "/listing"))["draft"] == true;
     // Neither an edit nor sending the listing back decides anything.
     node.put(&path(opened, "/listing"), r#"{"city": "Bonn"}"#);
-    node.put(&path(opened, "/listing"), &node.get(&path(opened, "/listing")).to_string());
+    let unopened = node.get(&path(opened, "/listing")).to_string();
+    node.put(&path(opened, "/listing"), &unopened);
     assert!(is_draft(opened));
     node.put(&path(draft, "/listing"), r#"{"draft": true}"#);
     [opened, draft].into_iter().for_each(|it| node.put_on_sale(it));
+    node.put(&path(opened, "/listing"), &unopened);
     node.post(&path(closed, "/close"), "");
     node.call_ok("PATCH", &path(scheduled, ""), &json!({ "sale_opens_at": rfc3339(now_ms() + 1_000) }).to_string());
     until("the sales window publishes the event", || (!is_draft(scheduled)).then_some(()));
     assert_eq!([opened, draft, closed].map(is_draft), [false, true, true]);
     assert_eq!(node.get(&path(opened, "/listing"))["city"], "Bonn");
+    [opened, draft, closed].into_iter().for_each(|it| node.admit_all(it));
+    let listed: pb::ListEventsResponse = node.shop_rpc("list_events", ()).unwrap();
+    assert_eq!(Vec::from_iter(listed.events.iter().map(|it| it.event_id)), [opened]);
     assert_eq!(visit(&node, closed, &format!("/en/e/{closed}"), "").status, 404);
     assert_eq!(visit(&node, opened, &format!("/en/e/{opened}"), "").status, 200);
 }

@@ -1,7 +1,7 @@
 //! Compares the date, place, sales window and listing of an event file with those of its event.
 
 use anyhow::bail;
-use onsale_api::listing::Listing;
+use onsale_api::listing::{DraftAccess, Listing};
 use onsale_api::local_time::at_venue;
 use onsale_api::performance::one_line;
 use onsale_api::requests::{self, ChangeEvent};
@@ -89,13 +89,21 @@ pub fn check_entry(policy: &str, is_same_policy: bool, spec: &EventFile, current
 }
 
 /// Returns the file's listing if the event has a different one.
-pub(crate) fn changed_listing(client: &Client, spec: &EventFile, event: u64) -> anyhow::Result<Option<Listing>> {
-    let Some(listing) = &spec.listing else {
+pub(crate) fn changed_listing(
+    client: &Client,
+    spec: &EventFile,
+    event: u64,
+    has_opened: bool,
+) -> anyhow::Result<Option<Listing>> {
+    let Some(mut listing) = spec.listing.clone() else {
         return Ok(None);
     };
+    if has_opened && listing.draft_access == Some(DraftAccess::UntilOpening) {
+        (listing.draft, listing.draft_access) = (None, None);
+    }
     let mut current: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
     current.zone.clear();
     let access = current.draft_access;
     let differs = requests::listing(event, current, access)? != requests::listing(event, listing.clone(), access)?;
-    Ok(differs.then(|| listing.clone()))
+    Ok(differs.then_some(listing))
 }

@@ -243,7 +243,8 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         // Rescheduling shifts the stored entry times, so set the policy again to restore those in the file.
         steps.extend((is_moved || !is_same).then_some(policy));
     }
-    steps.extend(performance::changed_listing(client, spec, id)?.map(Step::Listing));
+    let has_opened = event.phase != "announced" || event.has_waiting_room;
+    steps.extend(performance::changed_listing(client, spec, id, has_opened)?.map(Step::Listing));
     if let Some(invited_only) = spec.invited_only {
         let current: serde_json::Value = client.get(&format!("/v1/events/{id}/sellers"))?;
         steps.extend((current["invited_only"] != invited_only).then_some(Step::Sellers { invited_only }));

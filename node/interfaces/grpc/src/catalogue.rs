@@ -91,7 +91,9 @@ impl CatalogueService for Catalogue {
             let Some(last) = events.last() else { break };
             after = last.sale;
             let is_visible = |event: &EventEntry| {
-                reader.bound.can_access(&event.organiser) && sellers.lists(event.sale, reader.partner)
+                reader.bound.can_access(&event.organiser)
+                    && sellers.lists(event.sale, reader.partner)
+                    && !event.listing.as_deref().is_some_and(catalogue::is_private)
             };
             entries.extend(events.into_iter().filter(is_visible));
         }

@@ -36,11 +36,11 @@ pub(crate) fn table() -> RouteTable {
     table.add("Halls", crate::revision::routes);
     table.add("Halls", crate::hall_move::routes);
     table.add("Catalogue", catalogue::routes);
-    table.add("Unsafe settings", crate::safety::routes);
     table.add("Catalogue", crate::profile::routes);
     table.add("Catalogue", crate::mail_server::routes);
     table.add("Catalogue", crate::checklist::routes);
     table.add("Catalogue", crate::uploads::routes);
+    table.add("Unsafe settings", crate::safety::routes);
     table.add("Waiting rooms", waiting_room::routes);
     table.add("Prices", prices::routes);
     table.add("Prices", crate::terms::routes);

@@ -246,9 +246,13 @@ pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
     }
 }
 
+/// Returns whether an event is a draft that only those with its private link may see.
+pub fn is_private(stored: &PutListing) -> bool {
+    stored.is_draft && stored.draft_access() != onsale_proto::log::v1::DraftAccess::Unspecified
+}
+
 pub fn listing(stored: &PutListing) -> Listing {
     let PutListing { sale_id: _, kind, city, zone, texts, media, is_draft, draft_access: _ } = stored.clone();
-    let is_private = is_draft && stored.draft_access() != onsale_proto::log::v1::DraftAccess::Unspecified;
     let texts = texts.into_iter().map(|text| EventText {
         language: text.language,
         title: text.title,
@@ -262,5 +266,13 @@ pub fn listing(stored: &PutListing) -> Listing {
         caption: medium.caption,
         upload_id: medium.upload_id,
     });
-    Listing { kind, city, zone, texts: texts.collect(), media: media.collect(), draft: is_draft, is_private }
+    Listing {
+        kind,
+        city,
+        zone,
+        texts: texts.collect(),
+        media: media.collect(),
+        draft: is_draft,
+        is_private: is_private(stored),
+    }
 }

@@ -9,6 +9,9 @@ import { detail, t } from "../text.js";
 
 /** @typedef {Api["UnsafeSetting"]} Setting */
 
+/** @param {string} message A message of the API, which starts in lower case. */
+const sentence = (message) => detail(message).replace(/^./, (first) => first.toUpperCase());
+
 /** @param {AbortSignal} signal */
 async function unsafeSettings(signal) {
   const { settings, events_elsewhere } = await get("/v1/unsafe-settings", signal);
@@ -25,10 +28,16 @@ async function unsafeSettings(signal) {
 function fixButton(page, label, settings) {
   const sendAny = /** @type {(method: string, path: string, body: unknown) => Promise<unknown>} */ (send);
   const fixAll = async () => {
-    for (const { fix } of settings) if (fix) await sendAny(fix.method, fix.path, fix.body);
+    // One setting that cannot be fixed must not hold up the others.
+    /** @type {unknown[]} */
+    const failures = [];
+    for (const { fix } of settings) {
+      if (fix) await sendAny(fix.method, fix.path, fix.body).catch((error) => failures.push(error));
+    }
+    if (failures.length) throw failures[0];
     page.reload();
   };
-  return button(label, () => formDialog(label, [mutedText(detail(settings[0].remedy))], fixAll, submit(label)));
+  return button(label, () => formDialog(label, [mutedText(sentence(settings[0].remedy))], fixAll, submit(label)));
 }
 
 /** @param {Page} page */
@@ -38,12 +47,16 @@ export async function open(page) {
   if (!settings.length) return empty("check", t("safety.none"), t("safety.none.hint"));
   return [...new Set(settings.map(({ kind }) => kind))].map((kind) => {
     const same = settings.filter((setting) => setting.kind === kind);
-    const title = detail(same[0].risk);
+    const title = sentence(same[0].risk);
     const rows = same.map((setting) => [
       setting.event_id ? link(setting.subject, `#/events/${setting.event_id}`) : setting.subject || t("safety.server"),
-      setting.fix ? fixButton(page, t("safety.fix"), [setting]) : detail(setting.remedy),
+      setting.fix ? fixButton(page, t("safety.fix"), [setting]) : "",
     ]);
-    const actions = same.length > 1 && same[0].fix && fixButton(page, t("safety.fix_all", { count: same.length }), same);
-    return panel({ title, icon: "alert", actions }, table(title, [t("safety.subject"), ""], rows));
+    const actions =
+      same.length > 1 && same[0].fix && fixButton(page, t("safety.fix_all", { count: same.length }), same);
+    return panel(
+      { title, hint: sentence(same[0].remedy), icon: "alert", actions },
+      table(title, [t("safety.subject"), ""], rows),
+    );
   });
 }

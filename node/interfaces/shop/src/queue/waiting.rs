@@ -31,6 +31,8 @@ impl QueuedVisitor {
     async fn load(cx: &Context) -> Result<QueuedVisitor, Error> {
         let mut entry = Entry::from_path(cx)?;
         let overview = Overview::load(cx, entry.event_id).await?.ok_or(Error::NotFound)?;
+        // The link of a place works on another device, also in a private sale.
+        overview.sale.admit(cx);
         let is_near =
             Position::estimate(&overview.room, &entry).is_some_and(|position| position.ahead <= EXACT_STATUS_AHEAD_MAX);
         let mut place = None;

@@ -18,6 +18,7 @@ pub fn path(cx: &Context, event_id: u64, hold_id: &[u8]) -> String {
 pub async fn page(cx: Context) -> Reply {
     let (event_id, hold): (u64, [u8; 16]) = cx.unseal(PURPOSE, cx.param("token"))?;
     let (sale, hold_id) = (offer::load(&cx, event_id).await?, Bytes::copy_from_slice(&hold));
+    sale.admit(&cx);
     let request = api::GetWaitlistPlaceRequest { event_id, hold_id: hold_id.clone() };
     let place = match cx.call(request).await {
         Err(refusal) if refusal.is("UNKNOWN_VISITOR") => None,

@@ -7,6 +7,8 @@ use onsale_api::requests;
 use onsale_api::responses::{CataloguePage, PlanFile};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
+use onsale_domain::rejection::Phase;
 use onsale_domain::venue::SectionPlan;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::performance::Performance;
@@ -61,7 +63,14 @@ impl Admin {
             self.await_latest_map().await?;
         }
         let (organiser, current) = (self.event_entry(event_id)?.organiser, self.draft_access(event_id));
-        let put = requests::listing(event_id, listing, current)?;
+        let mut put = requests::listing(event_id, listing, current)?;
+        // A request that was written before the opening must not hide a running sale.
+        if current.is_none() && DraftAccess::of(&put) == Some(DraftAccess::UntilOpening) {
+            let has_opened = |sale: &Sale, now_ms| sale.phase_at(now_ms) != Phase::Announced || sale.room().is_some();
+            if self.query(event_id, has_opened).await? {
+                DraftAccess::set(&mut put, None);
+            }
+        }
         let is_unsafe = current != Some(DraftAccess::AnyLink) && DraftAccess::of(&put) == Some(DraftAccess::AnyLink);
         let choices = Vec::from_iter(is_unsafe.then_some("anybody with its ID may open the draft"));
         self.choose_unsafely(&organiser, &choices, Box::pin(self.put_listing(put))).await

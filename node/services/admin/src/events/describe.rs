@@ -27,8 +27,17 @@ impl Admin {
         if !sets_zone {
             entry.details.zone.clear();
         }
-        let describe = Change::DescribeSale(entry.to_describe_change());
-        self.change_map(describe).await
+        let (event_id, had_organiser) = (entry.sale_id, !self.event_entry(entry.sale_id)?.organiser.is_empty());
+        self.change_map(Change::DescribeSale(entry.to_describe_change())).await?;
+        // An event that gets its first organiser before it has sold anything gets that organiser's default too.
+        if !had_organiser
+            && onsale_api::defaults::is_invited_only(&entry.organiser)
+            && self.has_safe_defaults()
+            && self.query(event_id, |sale, _| sale.orders_placed() == 0).await.unwrap_or(false)
+        {
+            self.restrict_new_event(event_id, true).await?;
+        }
+        Ok(())
     }
 
     /// Deletes the sale from its group, and then from the cluster map. A retry completes an interrupted deletion.

@@ -22,7 +22,6 @@ use crate::Admin;
 struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
-    has_prices: bool,
     has_unfair_room: bool,
 }
 
@@ -31,7 +30,6 @@ impl Facts {
         (sale.phase_at(now_ms) != Phase::Closed).then(|| Facts {
             policy: Arc::clone(sale.policy()),
             options: sale.options().clone(),
-            has_prices: sale.price_list().is_some(),
             has_unfair_room: sale.room().is_some()
                 && !sale.after_sale_header().room_options.is_fair
                 && !sale.is_high_demand(),
@@ -98,7 +96,7 @@ impl Admin {
         let has_date = event.starts_at_ms > 0;
         for term in self.unsafe_terms(&event.organiser, &facts.policy, &facts.options) {
             match term {
-                Term::LateRefunds if has_date && facts.has_prices => {
+                Term::LateRefunds if has_date => {
                     let fix = edit("", json!({ "returns": { "until": "start" } }));
                     add("late_refunds", message!("unsafe.refunds"), message!("unsafe.refunds_fix"), fix);
                 }
@@ -142,7 +140,7 @@ impl Admin {
         let terms = [
             (Term::LateRefunds, onsale_prices::policy::refunds_until_end(policy)),
             (Term::NoReservations, options.waitlist_reserve_ms.is_none()),
-            (Term::NoEmail, email.is_some_and(|it| it.is_missing_from(policy))),
+            (Term::NoEmail, email.is_some_and(|it| policy.is_silent || it.is_missing_from(policy))),
         ];
         Vec::from_iter(terms.into_iter().filter_map(|(term, applies)| applies.then_some(term)))
     }
