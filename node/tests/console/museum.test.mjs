@@ -75,7 +75,7 @@ test("a year of slots is set up in 40 clicks, admits a walk-up visitor, and chan
 
   const shop = await tab(t, { key: null, origins: [node.shop] });
   await shop.goto(`${node.shop}/en/e/${id}`);
-  await shop.getByText("until your time slot ends").first().waitFor();
+  await shop.getByText("until your time slot starts").first().waitFor();
   await picture(shop, "museum-shop-event");
   await shop.goto(`${node.shop}/en/e/${id}/places?day=${day(1)}`);
   await shop.locator(".times a").first().click();

@@ -53,6 +53,7 @@ async function runWaitingRoom() {
   const queue = `/v1/events/${id}/queue`;
   const { partner_id: partner } = await node.call("POST", "/v1/partners", { name: "Fan shop" });
   const { key: apiKey } = await node.call("POST", "/v1/keys", { partner_id: partner });
+  await node.call("PUT", `/v1/events/${id}/sellers/${partner}`, {});
   const lanes = [{ class: 1, weight: 1 }, { weight: 1 }];
   await node.call("POST", queue, {
     lobby_at: "2020-01-01",

@@ -179,6 +179,7 @@ export class Cluster {
       kind: "theatre",
       city: "Berlin",
       zone: "Europe/Berlin",
+      draft: false,
       ...listing,
     });
     return id;

@@ -386,7 +386,10 @@ check(
   11,
   "the waiting list gets an email when tickets are available again",
   async ({ cluster, language, url, tab, text }) => {
-    const id = await cluster.event({ tables: "[[rules.channels]]\nchannel = 60000\ncap = 2" });
+    const id = await cluster.event({
+      policy: "waiting_list = { notify_only = true }",
+      tables: "[[rules.channels]]\nchannel = 60000\ncap = 2",
+    });
     const [page, email] = [await tab(), `list-${language}@example.org`];
     await buy(page, url(`/e/${id}/tickets`));
     await until("the event is sold out", async () =>

@@ -103,7 +103,12 @@ export class Node extends Program {
     });
     const { event_id: id } = await this.call("POST", `/v1/events?${about}`, read("config/plans/theatre.json"));
     await this.call("PUT", `/v1/events/${id}/prices`, read("node/interfaces/http/console/sample/prices.toml"));
-    await this.call("PUT", `/v1/events/${id}/listing`, { kind: "opera", city: "Berlin", zone: "Europe/Berlin" });
+    await this.call("PUT", `/v1/events/${id}/listing`, {
+      kind: "opera",
+      city: "Berlin",
+      zone: "Europe/Berlin",
+      draft: false,
+    });
     if (open) await this.call("POST", `/v1/events/${id}/open`);
     return id;
   }
