@@ -18,8 +18,9 @@ const report = (id, node = rig.node) => node.call("GET", `/v1/events/${id}/gate`
 const traces = (page) =>
   page.evaluate(async () => {
     const { read } = await import("/gate/door/storage.js");
+    const { EncryptedStore } = await import("/gate/door/encrypted-store.js");
     return JSON.stringify([
-      await Promise.all(["device", "list", "journal"].map(read)),
+      await Promise.all([read("device"), new EncryptedStore("list").read(), read("journal")]),
       localStorage,
       sessionStorage,
       document.body.innerHTML,
@@ -287,6 +288,13 @@ test("an erased name leaves the phone at its next contact, and everything leaves
   await online(page);
   await until("the name is gone", async () => !(await traces(page)).includes("王小明"));
   assert.match(await traces(page), /李华/);
+  const atRest = await page.evaluate(async () => {
+    const values = await (await import("/gate/door/storage.js")).read("list");
+    const isExportable = values.pop().extractable;
+    return { isExportable, text: values.map(({ bytes }) => new TextDecoder().decode(bytes)).join() };
+  });
+  assert.equal(atRest.isExportable, false);
+  assert.doesNotMatch(atRest.text, /李华|rotating_key/);
 
   await rig.node.call("DELETE", `/v1/keys/${key_id}`);
   await page.evaluate(() => dispatchEvent(new Event("online")));

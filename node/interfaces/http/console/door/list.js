@@ -4,8 +4,8 @@
 // Storage holds `list` under `HEAD_KEY`, which sorts first, followed by the orders in batches (*records*).
 
 import { ticketId } from "./codes.js";
+import { EncryptedStore } from "./encrypted-store.js";
 import { mediumKey, spellings } from "./fold.js";
-import { read, write } from "./storage.js";
 
 /**
  * @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string,
@@ -19,6 +19,8 @@ import { read, write } from "./storage.js";
 const ORDERS_PER_RECORD = 64;
 const HEAD_KEY = -1;
 const MATCHES_MAX = 30;
+
+const store = new EncryptedStore("list");
 
 /** `completeMs` is the cluster's time of the last complete update, or 0 during the first download. */
 export const list = {
@@ -52,6 +54,12 @@ function indexOrder(order) {
 const recordOf = ({ number }) => number - (number % ORDERS_PER_RECORD);
 
 /**
+ * @param {number} first
+ * @returns {[number, unknown]}
+ */
+const storedRecord = (first) => [first, orders.slice(first, first + ORDERS_PER_RECORD).filter(Boolean)];
+
+/**
  * Prepares a record for searches. Folding its names as one text is several times faster than one by one.
  * @param {number} first
  */
@@ -81,9 +89,9 @@ function indexInBackground(first = 0) {
 }
 
 export async function loadList() {
-  const [head, ...records] = await read("list");
+  const [head, ...records] = await store.read();
   Object.assign(list, head);
-  for (const record of records) JSON.parse(record).forEach(indexOrder);
+  for (const record of records) record.forEach(indexOrder);
   indexInBackground();
 }
 
@@ -92,7 +100,7 @@ export async function clearList() {
   orders.length = 0;
   orderByIdentifier.clear();
   searchable.clear();
-  isStored = await write("list", (store) => store.clear());
+  isStored = await store.clear();
 }
 
 /** @param {Api["DoorUpdate"]} update */
@@ -103,13 +111,8 @@ export async function applyUpdate({ cursor, has_more, bundle, type_names, orders
   const records = new Set([...changed, ...removed].map(recordOf));
   records.forEach(indexNames);
   Object.assign(list, { cursor, bundle, typeNames: type_names }, has_more ? {} : { completeMs: bundle.made_at_ms });
-  isStored &&= await write("list", (store) => {
-    for (const first of records) {
-      store.put(JSON.stringify(orders.slice(first, first + ORDERS_PER_RECORD).filter(Boolean)), first);
-    }
-    store.put(list, HEAD_KEY);
-  });
-  if (!isStored) await write("list", (store) => store.clear());
+  isStored &&= await store.put([[HEAD_KEY, list], ...[...records].map(storedRecord)]);
+  if (!isStored) await store.clear();
 }
 
 /** @param {string} id A ticket's ID or number. */
