@@ -35,6 +35,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/log/v1/entry.proto",
         "onsale/log/v1/map.proto",
         "onsale/log/v1/prices.proto",
+        "onsale/log/v1/recovery.proto",
         "onsale/log/v1/snapshot.proto",
     ];
     println!("cargo:rerun-if-changed=onsale");
@@ -50,6 +51,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     });
     hashable
         .message_attribute("onsale.log.v1.PutRehearsal", "#[derive(Eq)]")
+        .message_attribute("onsale.log.v1.Recovery", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.OwnerEmail", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.OwnerEmails", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.PartnerWebhook", "#[derive(Eq)]")
@@ -62,6 +64,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         .boxed(".onsale.log.v1.Access.pairing")
         .boxed(".onsale.log.v1.Access.second_factor")
         .boxed(".onsale.log.v1.PartnerWebhook.progress")
+        .boxed(".onsale.log.v1.SwitchSite.recovery")
         .boxed(".onsale.log.v1.ReplaceKey.before")
         .boxed(".onsale.log.v1.ReplaceKey.after")
         .codec_path("crate::codec::Codec")

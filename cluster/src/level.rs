@@ -38,6 +38,8 @@ pub const SNAPSHOT_PARTS: Level = 4;
 pub const REVOKED_TOKENS: Level = 5;
 /// An installation that is founded at this level keeps no unsafe default of earlier releases.
 pub const KEPT_DEFAULTS: Level = 5;
+/// A forced takeover begins a recovery, which the map records.
+pub(crate) const RECOVERIES: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;
 

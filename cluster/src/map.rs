@@ -25,6 +25,7 @@ mod partner;
 mod pass_key;
 mod payment_account;
 mod profile;
+mod recovery;
 mod rehearsal;
 mod rejection;
 mod revoked_tokens;
@@ -65,6 +66,7 @@ pub use node::{NodeEntry, NodeState};
 pub use partner::Partner;
 pub use pass_key::PassKey;
 pub use profile::Profile;
+pub use recovery::add_recovery_notes;
 pub use rejection::MapRejection;
 pub use revoked_tokens::{RevokedTokens, TokenId, TokenList, TokenScope};
 pub use rewind::{RewindReport, UndoneChanges};
@@ -142,6 +144,8 @@ pub struct Map {
     pub backup: Option<onsale_proto::log::v1::PutBackup>,
     /// Distinguishes two restores of one backup, which use the same log indices. It is random, or 0.
     pub restore_id: u64,
+    /// The last restore, recovery or forced takeover.
+    pub recovery: Option<Arc<onsale_proto::log::v1::Recovery>>,
     /// The number of accepted changes.
     pub version: u64,
     /// See [`Map::has_removed`].
@@ -214,6 +218,7 @@ impl Map {
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
             Change::SetIbanHolder(set) => self.set_iban_holder(set),
             Change::PutBackup(put) => self.put_backup(put),
+            Change::PutRecovery(put) => self.put_recovery(put),
             Change::PutKeyring(put) => self.put_keyring(put),
             Change::ReplaceSecret(replace) => self.replace_secret(replace),
             Change::ScheduleSale(schedule) => self.schedule_sale(schedule),

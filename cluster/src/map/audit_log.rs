@@ -163,6 +163,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
             (format!("IBAN {} is held by {holder}", set.iban), 0)
         }
         Change::PutBackup(put) => (format!("backup {:?}", put.location), 0),
+        Change::PutRecovery(put) => (put.step().as_str_name().to_lowercase(), 0),
         Change::PutHall(put) => (format!("hall {}", put.id), 0),
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
         Change::PutUpload(put) => (format!("upload {}", put.id), 0),

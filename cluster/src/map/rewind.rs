@@ -96,6 +96,7 @@ impl Map {
             payment_bindings,
             platform_ibans,
             keyring,
+            recovery,
             series,
             uploads,
             version,
@@ -123,6 +124,7 @@ impl Map {
         );
         second_factor_teams.clone_from(&later.second_factor_teams);
         revoked_tokens.clone_from(&later.revoked_tokens);
+        recovery.clone_from(&later.recovery);
         kept_defaults.clone_from(&later.kept_defaults);
         removed_nodes.clone_from(&later.removed_nodes);
         // Orders that are reinstated later were derived with it.

@@ -201,6 +201,10 @@ impl Map {
             next.fencing.merge(&Fencing::from_proto(fencing));
             next.nodes.retain(|node, _| active.contains(node));
             next.descriptions.retain(|node, _| active.contains(node));
+            // A repeated change must not begin the recovery again.
+            if let Some(recovery) = switch.recovery.as_deref().filter(|_| fencing.term > self.fencing.term) {
+                next.begin_recovery(recovery.clone());
+            }
         }
         for node in next.nodes.values_mut() {
             if active.contains(&node.id) {

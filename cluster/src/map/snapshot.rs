@@ -50,6 +50,7 @@ impl Map {
             organisers,
             tills: _,
             restore_id,
+            recovery,
             second_factor_teams,
             revoked_tokens,
             kept_defaults,
@@ -126,6 +127,7 @@ impl Map {
             tills,
             platform_ibans: platform_ibans.iter().cloned().collect(),
             restore_id: *restore_id,
+            recovery: recovery.as_deref().cloned(),
             reference_salt: reference_salt.clone(),
             second_factor_teams: second_factor_teams.iter().cloned().collect(),
             removed_nodes: removed_nodes.iter().copied().collect(),
@@ -167,6 +169,7 @@ impl Map {
             upload_settings,
             upload_pins,
             restore_id,
+            recovery,
             second_factor_teams,
             revoked_tokens,
             kept_defaults,
@@ -199,6 +202,7 @@ impl Map {
         };
         let mut map = Map {
             restore_id,
+            recovery: recovery.map(Into::into),
             reference_salt: bytes::Bytes::copy_from_slice(&reference_salt),
             platform_ibans: platform_ibans.into_iter().collect(),
             second_factor_teams: second_factor_teams.into_iter().collect(),

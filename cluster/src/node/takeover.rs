@@ -18,10 +18,11 @@ use futures::future::join_all;
 use onsale_proto::cluster::v1 as pb;
 use onsale_proto::cluster::v1::take_over_request::Step;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutGroup, SwitchSite};
+use onsale_proto::log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SwitchSite};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{AdminFailure, Cluster, Node};
+use crate::level;
 use crate::map::{Fencing, Map, NodeState};
 use crate::placement::place_on;
 use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
@@ -100,10 +101,17 @@ impl Cluster {
         takeover.await.map_err(AdminFailure::Refused)
     }
 
+    /// Returns whether sales and doors must wait, because the cluster may lack a part of its history.
+    pub fn is_recovering(&self) -> bool {
+        let map = self.map();
+        map.is_recovering()
+            || (map.log_level() >= level::RECOVERIES && self.inner.fence.pending_fencing(&map).is_some())
+    }
+
     /// Removes the lost nodes from the map, and places the groups on the surviving ones.
     pub async fn finish_takeover(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
         let nodes = takeover.survey.nodes.clone();
-        let switch = (self.inner).site_change(&self.map(), nodes, Some(&takeover.fencing));
+        let switch = (self.inner).site_change(&self.map(), nodes, Some(takeover));
         self.change_map(switch).await?;
         Ok(())
     }
@@ -258,7 +266,7 @@ impl Node {
         leaders.all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
     }
 
-    fn site_change(&self, map: &Map, nodes: Vec<NodeId>, fencing: Option<&Fencing>) -> Change {
+    fn site_change(&self, map: &Map, nodes: Vec<NodeId>, forced: Option<&ForcedTakeover>) -> Change {
         let groups = map.groups.iter().map(|(group, placement)| PutGroup {
             group_id: *group,
             replicas: place_on(map, &nodes, *group, self.config.replicas),
@@ -267,8 +275,22 @@ impl Node {
         Change::SwitchSite(SwitchSite {
             groups: groups.collect(),
             node_ids: nodes,
-            fencing: fencing.map(Fencing::to_proto),
+            fencing: forced.map(|it| it.fencing.to_proto()),
+            recovery: forced.filter(|_| map.log_level() >= level::RECOVERIES).map(|it| self.recovery_of(it).into()),
         })
+    }
+
+    fn recovery_of(&self, takeover: &ForcedTakeover) -> Recovery {
+        let (survey, now_ms) = (&takeover.survey, self.confirmed_now_ms());
+        let kind = if survey.site.is_empty() { RecoveryKind::LostMajority } else { RecoveryKind::Takeover };
+        Recovery {
+            kind: kind.into(),
+            started_at_ms: now_ms,
+            complete_until_ms: survey.copies.values().map(|it| it.complete_until_ms).min().unwrap_or(0),
+            step: RecoveryStep::Reinstating.into(),
+            step_started_at_ms: now_ms,
+            ..Recovery::default()
+        }
     }
 
     /// Runs a step on all nodes, and fails with the first node that failed. Without a step, a node only reports its

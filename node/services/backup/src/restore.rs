@@ -11,6 +11,7 @@ use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
 use onsale_cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
 use onsale_cluster::restore::Contents;
+use onsale_proto::log::v1::{Recovery, RecoveryKind, RecoveryStep};
 
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;
@@ -156,6 +157,20 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, target: Tar
         notes.push("the backup is now OFF: choose a new, empty location under Backup in the console".into());
     }
     report.notes.extend(notes);
+    let kind = match (options.fences, target.is_in_place) {
+        (false, _) => RecoveryKind::Copy,
+        (true, false) => RecoveryKind::Restore,
+        (true, true) => RecoveryKind::RestoreInPlace,
+    };
+    state.map.begin_recovery(Recovery {
+        kind: kind.into(),
+        started_at_ms: now_ms(),
+        complete_until_ms: complete_ms,
+        restore_point_ms: options.at_ms.unwrap_or(0),
+        old_backup: backup.location(),
+        step: RecoveryStep::Comparing.into(),
+        ..Recovery::default()
+    });
     let gap = gap::by_channel(
         std::mem::take(&mut report.gap),
         std::mem::take(&mut report.recordings),

@@ -41,6 +41,8 @@ trait Backend: Send + Sync {
     fn dirs(&self) -> anyhow::Result<Vec<String>>;
     /// Returns whether any object is outside all directories.
     fn has_top_level_objects(&self) -> anyhow::Result<bool>;
+    /// Returns the backend whose objects are those below a directory of this one.
+    fn nested(&self, dir: &str) -> Arc<dyn Backend>;
     /// Succeeds even if the object does not exist.
     fn delete(&self, name: &str) -> anyhow::Result<()>;
 }
@@ -93,6 +95,11 @@ impl Store {
             }
         };
         Ok(Store { backend, location: location.into(), cipher })
+    }
+
+    /// Returns the store in a directory of this one, with the same key. Nothing is read or written yet.
+    pub(crate) fn nested(&self, dir: &str) -> Store {
+        Store { backend: self.backend.nested(dir), location: format!("{self}/{dir}").into(), ..self.clone() }
     }
 
     pub(crate) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {

@@ -40,6 +40,7 @@ const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
     ("AWS_EC2_METADATA_SERVICE_ENDPOINT", AmazonS3ConfigKey::MetadataEndpoint),
 ];
 
+#[derive(Clone)]
 pub(super) struct Bucket {
     client: Arc<AmazonS3>,
     prefix: Path,
@@ -261,6 +262,10 @@ impl Backend for Bucket {
         let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
         // A provider's console shows an empty directory by creating an object with the directory's own name.
         Ok(listing.objects.iter().any(|it| it.location != self.prefix))
+    }
+
+    fn nested(&self, dir: &str) -> Arc<dyn Backend> {
+        Arc::new(Bucket { prefix: self.path(dir), ..self.clone() })
     }
 
     fn delete(&self, name: &str) -> anyhow::Result<()> {

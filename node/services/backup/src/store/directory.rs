@@ -4,6 +4,7 @@ use std::fs;
 use std::io::{self, Write as _};
 use std::os::unix::fs::{DirBuilderExt as _, OpenOptionsExt as _};
 use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -76,6 +77,10 @@ impl Backend for Directory {
 
     fn has_top_level_objects(&self) -> anyhow::Result<bool> {
         Ok(items(&self.0, "")?.iter().any(|(name, metadata)| !metadata.is_dir() && !name.starts_with(DRAFT)))
+    }
+
+    fn nested(&self, dir: &str) -> Arc<dyn Backend> {
+        Arc::new(Directory(self.0.join(dir)))
     }
 
     fn delete(&self, name: &str) -> anyhow::Result<()> {
