@@ -185,6 +185,7 @@ mod skip_gap;
 mod stage_exchange;
 mod start_payment;
 mod stop_refund;
+mod suppress_addresses;
 mod sweep_orders;
 mod take_back;
 mod ticket_actions;

@@ -161,6 +161,8 @@ features! {
     5 BookingDays "A bank transfer that was booked in time buys its seats although it is recorded later.";
     5 AbandonedTransfers "A buyer can give up a bank transfer and keep the seats, to pay in another way.";
     5 ReservedVouchers "A voucher's part of an order is reserved while a bank transfer or a debit is awaited for the rest.";
+    5 SuppressedAddresses "An address that a mail server refuses for good gets no more campaigns.";
+    5 RetriedWebhooks "An entry that a partner's webhook refuses is sent again for three days.";
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
     5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }

@@ -51,7 +51,8 @@ pub(super) fn generate(d: &Draw<'_>) -> Option<()> {
 fn marketing(d: &Draw<'_>, customer: &Customer) -> Option<Service> {
     let key = d.pick(&customer.addresses)?.key;
     let tags = || vec![Tag { folded: d.below(3).to_string(), ..Tag::default() }];
-    Some(match d.below(5) {
+    Some(match d.below(6) {
+        5 => Service::SuppressAddresses { keys: vec![key] },
         0 => Service::WithdrawConsents { keys: vec![key], by_staff: d.one_in(2) },
         1 => Service::EraseConsents { keys: vec![key] },
         2 => Service::ChangeTags {

@@ -1,4 +1,5 @@
-//! `ConfirmConsent`: records a consent to marketing that an address's owner has confirmed. An active one stays as it is.
+//! `ConfirmConsent`: records a consent to marketing that an address's owner has confirmed. An active one stays as it is,
+//! unless it was suppressed before this order.
 
 use std::sync::Arc;
 
@@ -12,7 +13,7 @@ impl Sale {
     pub(super) fn confirm_consent(&mut self, key: Key, source: Source, envelope: &Arc<Envelope>) -> SeatsResult {
         self.vault.check_new(envelope)?;
         let customers = &self.organiser_mut()?.customers;
-        if customers.is_subscribed(key) {
+        if customers.has_confirmed(key, source) {
             return no_seats();
         }
         customers.check_request(key, source)?;

@@ -86,6 +86,9 @@ macro_rules! with_organiser_commands {
         216 WithdrawConsents "withdraw_consents" Operator Neither Repeated Other 4 =>
             { keys: Vec<u128>, by_staff: bool }
             seasons: Ok(()), apply: $sale.withdraw_consents(keys, *by_staff);
+        244 SuppressAddresses "suppress_addresses" Leader Neither Repeated Other 5 =>
+            { keys: Vec<u128> }
+            seasons: Ok(()), apply: $sale.suppress_addresses(keys);
         187 EraseConsents "erase_consents" Leader Neither Repeated Other 4 =>
             { keys: Vec<u128> }
             seasons: Ok(()), apply: $sale.erase_consents(keys);

@@ -260,7 +260,7 @@ impl Customers {
 
     pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
         let mut used = Vec::from_iter(self.contacts_by_key.iter().map(|(key, _)| key));
-        used.extend(self.subscribers_from(0).map(|(key, _)| key));
+        used.extend(self.active_from(0).map(|(key, _)| key));
         used.sort_unstable();
         used.dedup();
         claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());

@@ -144,6 +144,7 @@ pub(super) fn all() -> Vec<Service> {
         },
         WithdrawConsents { keys: vec![1], by_staff: true },
         EraseConsents { keys: vec![1] },
+        SuppressAddresses { keys: vec![1] },
         ChangeTags { change: Box::new(onsale_domain::organiser::customers::tags::TagChange::Delete { id: 1 }) },
         AdoptRecords { sessions: vec![Default::default()], halls: vec![Default::default()], is_last: true },
         CancelEvent,

@@ -1,7 +1,8 @@
 //! Confirmed consents to marketing. A consent belongs to one key, so no merge or correction gives it to another address.
 //!
 //! Its address, name and wording are an envelope in the organiser's vault. An active consent keeps its key alive without
-//! any contact. A withdrawn one stays as evidence until the key ends.
+//! any contact. A withdrawn one stays as evidence until the key ends. A *suppressed* one is still active, but gets no
+//! campaigns, because its address does not exist.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -35,6 +36,8 @@ pub struct Consent {
     pub confirmed_ms: u64,
     pub withdrawn_ms: Option<u64>,
     pub is_withdrawn_by_staff: bool,
+    /// When a mail server refused the address for good.
+    pub suppressed_ms: Option<u64>,
 }
 
 pub struct SealedConsent {
@@ -44,7 +47,7 @@ pub struct SealedConsent {
 }
 
 stored!(Source: event order partner at_ms);
-stored!(Consent: envelope source confirmed_ms withdrawn_ms is_withdrawn_by_staff);
+stored!(Consent: envelope source confirmed_ms [810: 1 suppressed_ms] withdrawn_ms is_withdrawn_by_staff);
 stored!(SealedConsent: key consent envelope);
 
 impl Consent {
@@ -54,11 +57,22 @@ impl Consent {
         confirmed_ms: 0,
         withdrawn_ms: None,
         is_withdrawn_by_staff: false,
+        suppressed_ms: None,
     };
     const LAST: Consent = Consent { envelope: u32::MAX, ..Consent::FIRST };
 
     pub fn is_active(&self) -> bool {
         self.withdrawn_ms.is_none()
+    }
+
+    pub fn gets_campaigns(&self) -> bool {
+        self.is_active() && self.suppressed_ms.is_none()
+    }
+
+    /// Returns whether a confirmation of this request would change nothing. Only an email that was sent after a
+    /// suppression shows that the address works again.
+    pub fn covers(&self, request: Source) -> bool {
+        self.is_active() && self.suppressed_ms.is_none_or(|at_ms| request.at_ms <= at_ms)
     }
 
     /// Returns whether its withdrawal also cancels a request. Its own order counts even if the clocks disagree.
@@ -84,9 +98,22 @@ impl Customers {
         self.consents_of(key).any(|it| it.is_active())
     }
 
-    pub(super) fn subscribers_from(&self, first: Key) -> impl Iterator<Item = (Key, Consent)> {
+    pub(super) fn gets_campaigns(&self, key: Key) -> bool {
+        self.consents_of(key).any(|it| it.gets_campaigns())
+    }
+
+    pub(crate) fn has_confirmed(&self, key: Key, request: Source) -> bool {
+        self.consents_of(key).any(|it| it.covers(request))
+    }
+
+    pub(super) fn active_from(&self, first: Key) -> impl Iterator<Item = (Key, Consent)> {
         let all = self.consents.range((first, Consent::FIRST)..=(Key::MAX, Consent::LAST));
         all.filter(|(_, consent)| consent.is_active())
+    }
+
+    /// Leaves out the suppressed addresses.
+    pub(super) fn subscribers_from(&self, first: Key) -> impl Iterator<Item = (Key, Consent)> {
+        self.active_from(first).filter(|(_, consent)| consent.gets_campaigns())
     }
 
     pub(crate) fn check_request(&self, key: Key, source: Source) -> Result<(), Rejection> {
@@ -96,9 +123,24 @@ impl Customers {
         Ok(())
     }
 
+    /// A new consent replaces a suppressed one.
     pub(crate) fn confirm(&mut self, key: Key, source: Source, envelope: u32, now_ms: u64) -> Vec<u32> {
+        let replaced = self.consents_of(key).find(Consent::is_active);
+        if let Some(consent) = replaced {
+            self.consents.remove(&(key, consent));
+        }
         self.consents.insert((key, Consent { envelope, source, confirmed_ms: now_ms, ..Consent::FIRST }));
-        self.trim_consents(key, HISTORY_MAX)
+        let mut envelopes = self.trim_consents(key, HISTORY_MAX);
+        envelopes.extend(replaced.map(|it| it.envelope));
+        envelopes
+    }
+
+    pub(crate) fn suppress(&mut self, key: Key, now_ms: u64) {
+        let Some(consent) = self.consents_of(key).find(Consent::gets_campaigns) else {
+            return;
+        };
+        self.consents.remove(&(key, consent));
+        self.consents.insert((key, Consent { suppressed_ms: Some(now_ms), ..consent }));
     }
 
     pub(crate) fn withdraw(&mut self, key: Key, by_staff: bool, now_ms: u64) -> Vec<u32> {
@@ -149,7 +191,8 @@ pub struct GetConsents {
     pub reach: Reach,
 }
 
-/// Returns active consents in the order of their keys, and the `after` of the next page. A page may be short.
+/// Returns the consents that get campaigns, in the order of their keys, and the `after` of the next page.
+/// A page may be short.
 pub struct ListSubscribers {
     pub segment: Option<Segment>,
     pub after: Option<Key>,

@@ -219,7 +219,7 @@ impl Customers {
     }
 
     pub(super) fn subscriptions(&self, id: CustomerId) -> usize {
-        self.keys_of(id).filter(|(key, _)| self.is_subscribed(*key)).count()
+        self.keys_of(id).filter(|(key, _)| self.gets_campaigns(*key)).count()
     }
 
     pub(super) fn has_sound_tags(&self) -> bool {

@@ -50,6 +50,22 @@ fn withdrawal_cancels_earlier_requests_but_not_later_ones() {
 }
 
 #[test]
+fn suppressed_address_gets_no_campaigns_until_a_later_order_is_confirmed() {
+    let (mut shop, mut host) = (Shop::new(""), Host::new());
+    for key in [1, 2] {
+        buy(&mut shop, key);
+    }
+    host.feed(&shop.sale);
+    assert!(host.accepts(confirm(1, 1, 0)) && host.accepts(confirm(2, 2, 0)));
+    assert!(host.accepts(Service::SuppressAddresses { keys: vec![1, 9] }));
+    assert_eq!(subscribers(&host, None), [2]);
+    assert!(host.accepts(confirm(1, 1, 0)));
+    assert_eq!(subscribers(&host, None), [2]);
+    assert!(host.accepts(confirm(1, 3, START_MS + 1)));
+    assert_eq!((subscribers(&host, None), host.0.vault().live_count()), (vec![1, 2], 2));
+}
+
+#[test]
 fn tag_follows_a_correction_and_is_shared_only_while_merged() {
     let (mut shop, mut host) = (Shop::new(""), Host::new());
     let [order, _] = [1, 2].map(|key| buy(&mut shop, key));

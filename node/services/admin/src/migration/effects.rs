@@ -60,6 +60,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
         DailyQuotas => vec![],
+        SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],
         AbandonedTransfers => vec![],

@@ -254,6 +254,7 @@ impl Sender {
             order_id: entry.order.as_ref().map(|it| it.order_id.clone()).unwrap_or_default(),
             at_ms: self.node.now_ms(),
             error,
+            retry_from: None,
         };
         progress.failures.insert(0, failure);
     }
