@@ -40,6 +40,8 @@ pub const REVOKED_TOKENS: Level = 5;
 pub const KEPT_DEFAULTS: Level = 5;
 /// A forced takeover begins a recovery, which the map records.
 pub(crate) const RECOVERIES: Level = 5;
+/// The map records the recovery file of any backup, and why real sales may open.
+pub const PROTECTED_BACKUPS: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;
 

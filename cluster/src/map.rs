@@ -142,6 +142,8 @@ pub struct Map {
     pub rehearsals: BTreeMap<u64, Arc<onsale_proto::log::v1::PutRehearsal>>,
     pub keyring: Option<onsale_proto::log::v1::Keyring>,
     pub backup: Option<onsale_proto::log::v1::PutBackup>,
+    pub saved_recovery_file: Option<onsale_proto::log::v1::SavedRecoveryFile>,
+    pub sales_clearance: onsale_proto::log::v1::SalesClearance,
     /// Distinguishes two restores of one backup, which use the same log indices. It is random, or 0.
     pub restore_id: u64,
     /// The last restore, recovery or forced takeover.
@@ -218,6 +220,11 @@ impl Map {
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
             Change::SetIbanHolder(set) => self.set_iban_holder(set),
             Change::PutBackup(put) => self.put_backup(put),
+            Change::SaveRecoveryFile(saved) => {
+                self.saved_recovery_file = Some(*saved);
+                Ok(())
+            }
+            Change::ClearSales(clearance) => self.clear_sales(*clearance),
             Change::PutRecovery(put) => self.put_recovery(put),
             Change::PutKeyring(put) => self.put_keyring(put),
             Change::ReplaceSecret(replace) => self.replace_secret(replace),

@@ -194,6 +194,8 @@ fn changes() -> Vec<Change> {
         Change::SetReferenceSalt(vec![7; 16].into()),
         Change::RequireSecondFactor(log::RequireSecondFactor { organiser: "us".to_owned(), is_required: true }),
         Change::DropKeptDefault(log::KeptDefault::OpenMetrics.into()),
+        Change::SaveRecoveryFile(log::SavedRecoveryFile { key_id: 1, settings_digest: 2 }),
+        Change::ClearSales(log::SalesClearance::Waived.into()),
         Change::RevokeTokens(log::RevokeTokens {
             now_ms: 1,
             revocations: vec![log::TokenRevocation {

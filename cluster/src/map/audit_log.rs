@@ -164,6 +164,11 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         }
         Change::PutBackup(put) => (format!("backup {:?}", put.location), 0),
         Change::PutRecovery(put) => (put.step().as_str_name().to_lowercase(), 0),
+        Change::SaveRecoveryFile(_) => ("recovery file".to_owned(), 0),
+        Change::ClearSales(clearance) => {
+            let clearance = onsale_proto::log::v1::SalesClearance::try_from(*clearance).unwrap_or_default();
+            (clearance.as_str_name().to_lowercase(), 0)
+        }
         Change::PutHall(put) => (format!("hall {}", put.id), 0),
         Change::RemoveHall(remove) => (format!("hall {}", remove.id), 0),
         Change::PutUpload(put) => (format!("upload {}", put.id), 0),

@@ -19,6 +19,7 @@ impl Map {
     pub(super) fn keep_defaults_if_upgraded(&mut self, raised: Level) {
         if (level::FIRST + 1..level::KEPT_DEFAULTS).contains(&self.log_level()) && raised >= level::KEPT_DEFAULTS {
             self.kept_defaults.extend(KEPT);
+            self.sales_clearance = onsale_proto::log::v1::SalesClearance::Upgraded;
         }
     }
 

@@ -88,6 +88,8 @@ impl Map {
             second_factor_teams,
             revoked_tokens,
             kept_defaults,
+            saved_recovery_file,
+            sales_clearance,
             removed_nodes,
             reference_salt,
             mail_servers,
@@ -126,6 +128,7 @@ impl Map {
         revoked_tokens.clone_from(&later.revoked_tokens);
         recovery.clone_from(&later.recovery);
         kept_defaults.clone_from(&later.kept_defaults);
+        (*saved_recovery_file, *sales_clearance) = (later.saved_recovery_file, later.sales_clearance);
         removed_nodes.clone_from(&later.removed_nodes);
         // Orders that are reinstated later were derived with it.
         reference_salt.clone_from(&later.reference_salt);
