@@ -92,6 +92,7 @@ pub mod order;
 mod orders;
 pub mod organiser;
 pub mod outcome;
+pub mod payment_records;
 mod payment_reference;
 pub mod plan;
 pub mod policy;

@@ -465,6 +465,12 @@ with_organiser_commands! {
     171 RecordOutsideRefund "record_outside_refund" Provider Frees Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, refund: OutsideRefund }
         seasons: Ok(()), apply: sale.record_outside_refund(*order, charge, refund, changes);
+    177 RecordLostRefund "record_lost_refund" Provider Frees Repeated Other 5 =>
+        { order: OrderId, charge: ChargeName, number: u16, amount: i64 }
+        seasons: Ok(()), apply: sale.record_lost_refund(*order, charge, (*number, *amount), changes);
+    178 RecordPlatformFee "record_platform_fee" Provider Neither Repeated Other 5 =>
+        { order: OrderId, charge: ChargeName, amount: i64 }
+        seasons: Ok(()), apply: sale.record_platform_fee(*order, charge, *amount);
     172 StopRefund "stop_refund" Provider Neither Repeated Other 3 =>
         { order: OrderId, charge: ChargeName, number: u16, reason: String, request_id: String }
         seasons: Ok(()), apply: sale.stop_refund(*order, charge, *number, reason, request_id, false);

@@ -9,6 +9,7 @@ use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::ledger::fee_query::GetFee;
 use crate::orders::Money;
 use crate::organiser::bank::GetTransfers;
+use crate::payment_records::GetPaymentRecords;
 use crate::policy::query::GetPolicy;
 use crate::referrals::GetReferralCodes;
 use crate::referrals::report::SumReferrals;
@@ -46,6 +47,7 @@ impl Sale {
             GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
             SellsGiftCards::NUMBER => self.answer_as::<SellsGiftCards>(query, now_ms),
             GetFee::NUMBER => self.answer_as::<GetFee>(query, now_ms),
+            GetPaymentRecords::NUMBER => self.answer_as::<GetPaymentRecords>(query, now_ms),
             GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
             GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),
             SumReferrals::NUMBER => self.answer_as::<SumReferrals>(query, now_ms),

@@ -58,8 +58,11 @@ impl PlatformFee {
 
     /// Returns what the platform keeps of a charge. Only the refunds that Onsale requests return a part of the fee.
     fn kept(self, charge: &Charge) -> i64 {
-        let (amount, fee) = (charge.money.amount, self.of(charge.money.amount));
-        let refunds = charge.refunds().filter(|refund| refund.is_done);
+        let amount = charge.money.amount;
+        let fee = charge.platform_fee().unwrap_or_else(|| self.of(amount));
+        // Withdrawn requests count only beside a recorded fee, because older log entries were posted without them.
+        let withdrawn = charge.outside_refunds().withdrawn.iter().filter(|_| charge.platform_fee().is_some());
+        let refunds = charge.refunds().chain(withdrawn.copied()).filter(|refund| refund.is_done);
         let refunded = sum(refunds.map(|refund| refund.amount));
         fee.saturating_sub(prorate(fee, refunded, amount))
     }
@@ -88,6 +91,12 @@ impl Holders {
     pub fn fee(&self, payment: &Payment) -> Option<i64> {
         let holding = self.find(payment.provider, "", false, payment.asked_at_ms)?;
         Some(holding.fee.map_or(0, |fee| fee.of(payment.money.amount)))
+    }
+
+    /// Returns the fee that the ledger has for a charge before its refunds, or `None` if its account is not recorded.
+    pub(crate) fn fee_of(&self, payment: &Payment, charge: &Charge) -> Option<i64> {
+        let holding = self.find(payment.provider_of(charge), "", false, payment.asked_at_ms);
+        charge.platform_fee().or(holding.map(|it| it.fee.map_or(0, |fee| fee.of(charge.money.amount))))
     }
 
     /// Returns whether a holding would change anything. Only an operator changes the holder of an IBAN.

@@ -83,6 +83,8 @@ pub struct ChargeName {
 
 stored!(ChargeName: provider reference);
 stored!(Money: currency amount);
+stored!(ChargeDisposition: 1 Pays, 2 Owed, 3 Refunded, 4 Unmatched);
+stored!(Charge: elsewhere reference money disposition next_refund_number history);
 
 /// Money that a provider has collected.
 #[derive(Clone, Debug, PartialEq, Eq)]

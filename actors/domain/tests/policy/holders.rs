@@ -49,6 +49,21 @@ fn refund_one(shop: &mut Shop, order: OrderId) {
 }
 
 #[test]
+fn fee_that_the_provider_reports_replaces_the_computed_one() {
+    let mut shop = open();
+    record(&mut shop, card("Opera", 5));
+    let order = shop.buy(2, "");
+    for _ in 0..2 {
+        shop.run(Service::RecordPlatformFee { order, charge: *charge(), amount: 400 });
+    }
+    assert_eq!(balance(&shop, Account::FeeIncome), -400);
+    // A lost refund has returned its part of the fee, like any that Onsale requests.
+    let amount = shop.sale.payment(order).unwrap().money.amount / 2;
+    shop.run(Service::RecordLostRefund { order, charge: *charge(), number: 0, amount });
+    assert_eq!([Account::FeeIncome, Account::Bank].map(|it| balance(&shop, it)), [-200, 200]);
+}
+
+#[test]
 fn holder_gets_the_same_balances_whether_recorded_before_or_after_the_money() {
     for is_before in [true, false] {
         let mut shop = open();

@@ -380,7 +380,7 @@ pub(super) fn counter_refunds() -> [Service; 9] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn payments() -> [Service; 6] {
+pub(super) fn payments() -> [Service; 8] {
     let (order, text) = (OrderId(15), String::from);
     let refund = onsale_domain::OutsideRefund { reference: text("r"), amount: 2, kind: onsale_domain::OutsideKind::Reversal, has_failed: false };
     [
@@ -390,5 +390,7 @@ pub(super) fn payments() -> [Service; 6] {
         Service::StopRefund { order, charge: charge(), number: 1, reason: text("a"), request_id: text("b") },
         Service::RetryRefund { order, charge: charge() },
         Service::RecordManualRefund { order, charge: charge(), amount: 2, reference: text("r"), at_provider: false, force: true },
+        Service::RecordLostRefund { order, charge: charge(), number: 1, amount: 2 },
+        Service::RecordPlatformFee { order, charge: charge(), amount: 2 },
     ]
 }

@@ -118,11 +118,16 @@ fn stray_charge(d: &Draw<'_>) -> Option<()> {
     })
 }
 
-/// Disputes a charge, or refunds it in the provider's dashboard.
+/// Disputes a charge, refunds it in the provider's dashboard, or reports what a comparison finds.
 fn reverse_charge(d: &Draw<'_>) -> Option<()> {
     let payment = d.pick(d.sale.orders().filter_map(|it| d.sale.payment(it.id)))?;
     let (order, amount) = (payment.order, payment.money.amount);
     if d.one_in(3) {
+        if d.one_in(2) {
+            let (number, amount) = (d.pick([0, 1])?, d.pick([amount, amount / 2])?);
+            d.send(Service::RecordPlatformFee { order, charge: charge(), amount: amount / 10 })?;
+            return d.send(Service::RecordLostRefund { order, charge: charge(), number, amount });
+        }
         let refund = OutsideRefund {
             reference: format!("dashboard {}", d.below(2)),
             amount: d.pick([amount, amount / 2])?,

@@ -62,6 +62,8 @@ pub(crate) fn order_of(command: &Command<'_>) -> Option<OrderId> {
             | Service::DelayRefund { order, .. }
             | Service::RetryRefund { order, .. }
             | Service::RecordOutsideRefund { order, .. }
+            | Service::RecordLostRefund { order, .. }
+            | Service::RecordPlatformFee { order, .. }
             | Service::RecordManualRefund { order, .. }
             | Service::RecordDispute { order, .. } => Some(*order),
             _ => None,

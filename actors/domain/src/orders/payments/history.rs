@@ -2,6 +2,7 @@
 //!
 //! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
 
+mod lost;
 mod outside;
 mod stops;
 
@@ -26,6 +27,8 @@ pub struct ChargeHistory {
     pub stops: Vec<RefundStop>,
     /// The number of refunds that the provider has reported as failed. Retries stop at the third.
     pub failures: u16,
+    /// The platform's fee according to the provider, if it was recorded.
+    pub platform_fee: Option<i64>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -54,7 +57,7 @@ pub enum DisputeStage {
     Lost,
 }
 
-stored!(ChargeHistory: parts dispute replaced; added 1: outside stops failures);
+stored!(ChargeHistory: [860: 1 platform_fee] parts dispute replaced; added 1: outside stops failures);
 stored!(Refund: number amount is_done numbered_ms);
 stored!(Dispute: stage amount fee);
 stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
@@ -118,6 +121,10 @@ impl Charge {
     /// Returns the refunds to make now. They wait for the end of a dispute, or the buyer could get the money twice.
     pub(crate) fn due_refunds(&self) -> impl Iterator<Item = Refund> {
         self.refunds().filter(|refund| !refund.is_done && !self.is_disputed() && !self.is_stopped(refund))
+    }
+
+    pub fn platform_fee(&self) -> Option<i64> {
+        self.history.as_ref()?.platform_fee
     }
 
     pub fn dispute(&self) -> Option<Dispute> {

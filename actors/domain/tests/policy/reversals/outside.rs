@@ -4,6 +4,8 @@
 //! An outside refund is made at the payment provider, for example in its dashboard, and must be counted exactly once.
 //! Amounts are in cents.
 
+mod lost;
+
 use onsale_domain::OutsideKind::{self, *};
 use onsale_domain::OutsideRefund;
 use onsale_domain::sale::PaymentTask;

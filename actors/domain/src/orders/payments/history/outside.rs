@@ -68,6 +68,16 @@ impl OutsideRefunds {
         sum(reported.map(|it| it.amount))
     }
 
+    /// Makes room for a provider's report. It replaces what staff have recorded, however that is split.
+    pub(super) fn replace_recorded(&mut self, amount: i64) {
+        let mut left = amount;
+        for (_, it) in self.refunds.iter_mut().filter(|(_, it)| it.kind == OutsideKind::Recorded) {
+            let part = left.min(it.amount);
+            (it.amount, left) = (it.amount.saturating_sub(part), left.saturating_sub(part));
+        }
+        self.refunds.retain(|(_, it)| it.amount > 0);
+    }
+
     fn effective(&self) -> impl Iterator<Item = &OutsideRefund> {
         let refunds = self.refunds.iter().map(|(_, refund)| refund);
         refunds.filter(|refund| !refund.has_failed)
@@ -227,19 +237,14 @@ impl Charge {
     pub(crate) fn record_outside(&mut self, refund: &OutsideRefund, at_ms: u64) -> bool {
         let is_recorded = |it: &OutsideRefund| it.kind == OutsideKind::Recorded;
         let counted = self.counted_by_dispute();
-        let all = &mut self.outside_refunds_mut().refunds;
-        let index = all.iter().position(|(_, it)| !it.reference.is_empty() && it.reference == refund.reference);
-        let Some((_, existing)) = index.and_then(|at| all.get_mut(at)) else {
+        let outside = self.outside_refunds_mut();
+        let is_same = |it: &OutsideRefund| !it.reference.is_empty() && it.reference == refund.reference;
+        let index = outside.refunds.iter().position(|(_, it)| is_same(it));
+        let Some((_, existing)) = index.and_then(|at| outside.refunds.get_mut(at)) else {
             if matches!(refund.kind, OutsideKind::Refund | OutsideKind::Unspecified) && !refund.has_failed {
-                // The provider's reports replace what staff have recorded, however it is split.
-                let mut left = refund.amount;
-                for (_, it) in all.iter_mut().filter(|(_, it)| is_recorded(it)) {
-                    let part = left.min(it.amount);
-                    (it.amount, left) = (it.amount.saturating_sub(part), left.saturating_sub(part));
-                }
-                all.retain(|(_, it)| it.amount > 0);
+                outside.replace_recorded(refund.amount);
             }
-            all.push((at_ms, refund.clone()));
+            outside.refunds.push((at_ms, refund.clone()));
             return !refund.has_failed;
         };
         // The reference is known, so merge the update into its entry.

@@ -1,0 +1,42 @@
+//! `RecordLostRefund`: records a refund that a provider has paid under one of the sale's numbers, at a request that was
+//! lost with the end of the log.
+//!
+//! The sale no longer knows which tickets it was for. Its money therefore counts towards a refund that has reused the
+//! number, and is otherwise assigned like that of a refund from the provider's dashboard.
+
+use super::record_outside_refund::ENTRIES_MAX;
+use super::service::{SeatsResult, check_len, no_seats};
+use crate::after_sale::OutboxTopic;
+use crate::change::Change;
+use crate::ids::OrderId;
+use crate::orders::ChargeName;
+use crate::rejection::Rejection;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(super) fn record_lost_refund(
+        &mut self,
+        order: OrderId,
+        name: &ChargeName,
+        (number, amount): (u16, i64),
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
+        if !(1..=charge.money.amount).contains(&amount) {
+            return Err(Rejection::AmountNotAllowed { most: charge.money.amount.unsigned_abs() });
+        }
+        if charge.requested_under(number).is_some_and(|it| it.amount == amount) {
+            return self.record_refund(order, name, number, true, changes).map(|done| done.seats);
+        }
+        if !charge.can_adopt_refund(number, amount) {
+            return no_seats();
+        }
+        check_len(charge.outside_refunds().withdrawn.len().saturating_add(1), ENTRIES_MAX)?;
+
+        let now_ms = self.now_ms;
+        self.change_charge(order, index, |charge| charge.adopt_refund(number, amount, now_ms));
+        self.mark_order_changed(order);
+        self.notify(order, OutboxTopic::PaymentChanged);
+        self.assign_advance(order, index, changes)
+    }
+}
