@@ -35,6 +35,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/log/v1/entry.proto",
         "onsale/log/v1/map.proto",
         "onsale/log/v1/prices.proto",
+        "onsale/log/v1/comparison.proto",
         "onsale/log/v1/recovery.proto",
         "onsale/log/v1/snapshot.proto",
     ];
@@ -52,6 +53,7 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
     hashable
         .message_attribute("onsale.log.v1.PutRehearsal", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.Recovery", "#[derive(Eq)]")
+        .message_attribute("onsale.log.v1.ProviderComparison", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.OwnerEmail", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.OwnerEmails", "#[derive(Eq)]")
         .message_attribute("onsale.log.v1.PartnerWebhook", "#[derive(Eq)]")

@@ -31,6 +31,7 @@ pub const OPEN_ENDED_EVENTS: Level = 4;
 pub const UPLOAD_FILES: Level = 4;
 pub const ORGANISERS: Level = 4;
 pub(crate) const AUDITED_VALUES: Level = 4;
+pub const PROVIDER_COMPARISONS: Level = 5;
 pub const SAFE_DEFAULTS: Level = 5;
 /// A backup stores a large snapshot as several objects.
 pub const SNAPSHOT_PARTS: Level = 4;

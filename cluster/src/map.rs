@@ -5,6 +5,7 @@ mod assignment;
 pub(crate) mod audit_log;
 mod backup;
 pub(crate) mod change;
+mod comparison;
 mod derived_access;
 mod feature_flag;
 mod group;
@@ -132,6 +133,8 @@ pub struct Map {
     pub payment_accounts: BTreeMap<String, Arc<PutPaymentAccount>>,
     /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
+    /// The state of each payment account's comparison with its provider, by name.
+    pub comparisons: BTreeMap<String, Arc<onsale_proto::log::v1::ProviderComparison>>,
     /// The IBANs that an operator has named as the platform's. Any other belongs to the organiser that uses it.
     pub platform_ibans: BTreeSet<String>,
     /// The emails about changes to where money or email goes, by ID.
@@ -218,6 +221,7 @@ impl Map {
             Change::PutMailServer(put) => self.put_mail_server(put),
             Change::PutPaymentAccount(put) => self.put_payment_account(put),
             Change::BindPaymentAccounts(bind) => self.bind_payment_accounts(bind),
+            Change::PutComparison(put) => self.put_comparison(put),
             Change::SetIbanHolder(set) => self.set_iban_holder(set),
             Change::PutBackup(put) => self.put_backup(put),
             Change::SaveRecoveryFile(saved) => {

@@ -169,6 +169,7 @@ fn changes() -> Vec<Change> {
             }),
         }),
         Change::SetIbanHolder(log::SetIbanHolder { iban: "DE89370400440532013000".to_owned(), is_platform: true }),
+        Change::PutComparison(log::ProviderComparison { account: "own".into(), revision: 1, ..Default::default() }),
         Change::PutBackup(log::PutBackup {
             revision: 1,
             is_on: true,

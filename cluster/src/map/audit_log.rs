@@ -162,6 +162,7 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
             let holder = if set.is_platform { "the platform" } else { "its organiser" };
             (format!("IBAN {} is held by {holder}", set.iban), 0)
         }
+        Change::PutComparison(put) => (format!("comparison of payment account {}", put.account), 0),
         Change::PutBackup(put) => (format!("backup {:?}", put.location), 0),
         Change::PutRecovery(put) => (put.step().as_str_name().to_lowercase(), 0),
         Change::SaveRecoveryFile(_) => ("recovery file".to_owned(), 0),

@@ -44,6 +44,7 @@ impl Map {
                 return Err(MapRejection::PaymentPlatformInUse);
             }
             self.payment_accounts.remove(&put.name);
+            self.comparisons.remove(&put.name);
             return Ok(());
         }
         if !put.platform.is_empty() && !self.payment_accounts.contains_key(&put.platform) {

@@ -96,6 +96,7 @@ impl Map {
             identity_providers,
             payment_accounts,
             payment_bindings,
+            comparisons,
             platform_ibans,
             keyring,
             recovery,
@@ -164,6 +165,8 @@ impl Map {
         }
         report.note_kept("holder of IBAN", platform_ibans.symmetric_difference(&later.platform_ibans));
         platform_ibans.clone_from(&later.platform_ibans);
+        // The comparison goes back to the restore point when it notices the rewind.
+        comparisons.extend(later.comparisons.clone());
         // A deleted account may have to refund the orders that come back.
         let mut accounts = payment_accounts.clone();
         for account in accounts.values_mut() {

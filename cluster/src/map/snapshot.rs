@@ -67,6 +67,7 @@ impl Map {
             mail_servers,
             payment_accounts,
             payment_bindings,
+            comparisons,
             platform_ibans,
             keyring,
             backup,
@@ -115,6 +116,7 @@ impl Map {
             webhooks: webhooks.values().map(|it| (**it).clone()).collect(),
             rehearsals: rehearsals.values().map(|it| (**it).clone()).collect(),
             payment_accounts: payment_accounts.values().map(|it| (**it).clone()).collect(),
+            comparisons: comparisons.values().map(|it| (**it).clone()).collect(),
             payment_bindings: payment_bindings
                 .iter()
                 .map(|(sale_id, names)| pb::BindPaymentAccounts { sale_id: *sale_id, names: names.clone() })
@@ -192,6 +194,7 @@ impl Map {
             mail_servers,
             payment_accounts,
             payment_bindings,
+            comparisons,
             platform_ibans,
             keyring,
             backup,
@@ -304,6 +307,9 @@ impl Map {
         }
         for put in rehearsals {
             map.rehearsals.insert(put.sale_id, put.into());
+        }
+        for put in comparisons {
+            map.comparisons.insert(put.account.clone(), put.into());
         }
         for bind in payment_bindings {
             map.payment_bindings.insert(bind.sale_id, bind.names);
