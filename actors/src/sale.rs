@@ -8,6 +8,7 @@ mod actor;
 mod apply;
 mod archive;
 mod change_log;
+mod clock_offset;
 mod collect;
 mod feed_marks;
 mod fence;

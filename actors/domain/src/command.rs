@@ -166,6 +166,7 @@ mod separate_customer;
 mod service;
 mod set_answers;
 mod set_beacon;
+mod set_clock_offset;
 mod set_default_email;
 mod set_note;
 mod set_policy;

@@ -51,6 +51,7 @@ pub struct Extensions {
     pub erased_buyers: Option<Arc<crate::buyer_limits::ErasedBuyers>>,
     /// The generations that tickets had reached before `Feature::NewTicketNumbers`. Those keep the first number.
     pub kept_numbers: Arc<BTreeMap<TicketNumber, u16>>,
+    pub clock_offsets: Arc<crate::clock_offsets::ClockOffsets>,
 }
 
 // The fields have no tags, so their order is part of the format. A new field needs the brackets of `stored!`.
@@ -79,6 +80,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
+    [823: 1 clock_offsets]
     references
     sellers
     referrals

@@ -165,6 +165,7 @@ features! {
     5 SuppressedAddresses "An address that a mail server refuses for good gets no more campaigns.";
     5 RetriedWebhooks "An entry that a partner's webhook refuses is sent again for three days.";
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
+    5 ProvisionalDates "While the clock awaits confirmation, orders, invoices and books are dated by the system clock.";
     5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }
 

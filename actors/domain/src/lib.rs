@@ -65,6 +65,7 @@ pub mod change;
 pub mod check_in;
 mod chunked_set;
 mod chunked_vec;
+pub mod clock_offsets;
 pub mod command;
 pub mod corrections;
 mod digest;

@@ -9,6 +9,7 @@ mod add_ons;
 mod baskets;
 mod buyer_limits;
 mod caches;
+mod clock_offsets;
 mod contacts;
 mod corrections;
 mod counter;

@@ -177,6 +177,7 @@ pub(crate) async fn spawn(
         scratch: Default::default(),
         normalizer: Default::default(),
         sellers: Default::default(),
+        proposed_clock_offset: None,
         holders_compared: None,
         changes: Vec::new(),
     };

@@ -53,9 +53,11 @@ impl Owner {
     pub(super) fn propose_batches(&mut self) {
         self.retry_stalled();
         self.skip_gap();
+        self.sync_clock_offset(false);
         // Only the leader has a `term`. A `stalled` proposal found the group's queue full, and must go first. Calls
         // also wait until the clock is set, because a wrong timestamp would irreversibly expire holds.
         while self.term.is_some() && self.context.clock.is_set() && self.stalled.is_none() && self.may_propose() {
+            self.sync_clock_offset(true);
             self.sync_sellers();
             self.sync_holders();
             if self.stalled.is_some() {
@@ -407,7 +409,7 @@ impl Owner {
         self.time.stamp(at_ms)
     }
 
-    fn gap(&self) -> Option<Gap> {
+    pub(super) fn gap(&self) -> Option<Gap> {
         let gap = self.context.clock.gap_after(self.time.last_ms())?;
         let is_live = matches!(self.state, State::Live { .. });
         is_live.then_some(gap)

@@ -121,6 +121,8 @@ pub(crate) struct Owner {
     /// Replaces the names and codes that callers typed with the sale's own spelling.
     pub(super) normalizer: NameNormaliser,
     pub(super) sellers: super::sellers::SellerSync,
+    /// The number of the last `SetClockOffset` proposal, and its offset.
+    pub(super) proposed_clock_offset: Option<(u64, u64)>,
     /// When the sale's payment accounts were last compared with this node's.
     pub(super) holders_compared: Option<super::holders::Comparison>,
     /// This round's unpublished changes, in a thread-local buffer that is borrowed for the round.
@@ -310,6 +312,7 @@ impl Owner {
         self.in_flight.time_out(now);
         self.fail_stalled(now);
         self.fail_overdue(now);
+        self.sync_clock_offset(false);
         self.expire_when_due();
     }
 

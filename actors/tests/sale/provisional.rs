@@ -36,3 +36,23 @@ async fn performance_that_is_over_by_the_unconfirmed_time_is_not_sold() {
     assert_done(&node.execute(&sale, confirm(1)).await);
     assert_done(&node.execute(&sale, hold_one(2)).await);
 }
+
+#[tokio::test]
+async fn order_is_dated_by_the_unconfirmed_time_until_the_clock_is_corrected() {
+    let node = TestNode::start(Config::default(), Faults::default()).await;
+    let sale = node.open_sale(1, 1, &SaleRules::default()).await;
+    let days_ahead = || {
+        sale.read(|sale| {
+            let order = sale.order(sale.nth_order(0).unwrap()).unwrap();
+            (sale.date_of(order.placed_at_ms) - order.placed_at_ms).div_ceil(DAY_MS)
+        })
+    };
+    *node.clock.1.lock().unwrap() = Some(NOW_MS + 7 * DAY_MS);
+    assert_done(&node.execute(&sale, hold_one(1)).await);
+    assert_done(&node.execute(&sale, confirm(1)).await);
+    assert_eq!(days_ahead().await.unwrap(), 7);
+
+    *node.clock.1.lock().unwrap() = None;
+    assert_done(&node.execute(&sale, hold_one(2)).await);
+    assert_eq!(days_ahead().await.unwrap(), 0);
+}

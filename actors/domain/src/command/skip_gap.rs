@@ -4,6 +4,7 @@
 //! period, and their pending payments, keep the time that they had left. For older holds, the gap counts as elapsed.
 
 use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
 use crate::bounds::TIME_MAX_MS;
@@ -35,6 +36,9 @@ impl Sale {
         let holds = Vec::from_iter(holds.iter().map(|hold| (hold.id, hold.partner)));
 
         self.changing = true;
+        if self.extensions.clock_offsets.current_ms() > 0 {
+            Arc::make_mut(&mut self.extensions.clock_offsets).close(self.now_ms, self.now_ms, gap_ms);
+        }
         self.now_ms = self.now_ms.saturating_add(gap_ms);
         self.idempotency.postpone(since_ms, gap_ms);
         for (id, partner) in holds {

@@ -333,6 +333,9 @@ with_organiser_commands! {
     129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
         { since_ms: u64, to_ms: u64 }
         seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);
+    148 SetClockOffset "set_clock_offset" Leader Neither Repeated Other 5 =>
+        { last_ms: u64, offset_ms: u64 }
+        seasons: Ok(()), apply: sale.set_clock_offset(*last_ms, *offset_ms);
     130 Import "import" Operator Frees Repeated Other 3 =>
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(*id, step, changes);

@@ -55,7 +55,7 @@ impl Sale {
         let placed = self.nth_order(0).and_then(|order| self.orders.get(order));
         let placed = placed.map(|record| record.placed_at_ms);
         let first_ms = posted.into_iter().chain(placed).min();
-        first_ms.unwrap_or(u64::MAX)..=self.now_ms
+        first_ms.unwrap_or(u64::MAX)..=self.date_of(self.now_ms)
     }
 
     /// Calls `add` with the lines of the postings and orders in `numbers`. Only totals over all numbers are meaningful.
@@ -63,7 +63,7 @@ impl Sale {
         let mut add = |at_ms: u64, currency: Currency, item: RevenueItem, amount: i64| {
             let has_currency = currency != [0; 3];
             if amount != 0 && has_currency {
-                add(RevenueLine { at_ms, currency, item, amount });
+                add(RevenueLine { at_ms: self.date_of(at_ms), currency, item, amount });
             }
         };
         let currency = self.currency();

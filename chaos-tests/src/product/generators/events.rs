@@ -30,7 +30,7 @@ const LIMITS: AdmissionLimits = AdmissionLimits { per_minute: Some(600), max_act
 fn change_settings(d: &Draw<'_>) -> Option<()> {
     let target = Target::new(TargetKind::Rule, "local");
     let schedule = Schedule { starts_at_ms: Some(STARTS_MS), ..Schedule::default() };
-    match d.below(11) {
+    match d.below(12) {
         0 => d.send(Command::SetRules(Box::new(fixture::rules(d.event)))),
         1 => d.send(Command::SetPrices(fixture::prices(d.below(3)))),
         2 => d.send(Service::SetPolicy { policy: fixture::policy_of(d.event, d.pick([80, 100, 100])?) }),
@@ -41,6 +41,7 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
         7 => d.send(Service::ClosePeriod { until_ms: 0 }),
         8 => d.send(Service::ReviewUnusual { up_to: 0 }),
         9 => d.send(Service::SetSchedule { schedule }),
+        10 => d.send(Service::SetClockOffset { last_ms: d.now_ms, offset_ms: d.pick([0, 100])? }),
         _ => d.send(Service::SkipGap { since_ms: d.now_ms - 1_000, to_ms: d.now_ms + 100 }),
     }
 }

@@ -102,7 +102,7 @@ impl Archive for DirectoryArchive {
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary {
         let summary = SaleSummary::of(sale, now_ms);
         let is_final = summary == SaleSummary::of(sale, now_ms + CENTURY_MS);
-        let till_times = || sale.all_till_entries().map(|entry| entry.at_ms);
+        let till_times = || sale.all_till_entries().map(|entry| sale.date_of(entry.at_ms));
         let content = ArchiveSummary {
             business: None,
             sale: summary,

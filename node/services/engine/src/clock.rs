@@ -266,6 +266,8 @@ impl NodeClock {
             self.changed.notify_one();
         }
         inner.provisional_since_ms.get_or_insert(expected_ms);
+        // A leader that finds the clock set must not take it as confirmed.
+        self.uses_system.store(false, Ordering::Relaxed);
         let mut now_ms = expected_ms;
         // The clocks were behind the log. Follow them until they catch up, instead of jumping to the log's time.
         if inner.log_ahead_ms.is_some() {

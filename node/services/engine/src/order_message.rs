@@ -11,9 +11,9 @@ use crate::output;
 pub fn order_message(
     order: Order,
     names: Vec<NamedSeats>,
-    OrderExtras { priced, premium, history, reference }: OrderExtras,
+    OrderExtras { priced, premium, history, reference, placed_at_ms }: OrderExtras,
 ) -> GetOrderResponse {
-    let Order { id, hold, buyer, partner: _, channel, payment, placed_at_ms, seats, state } = order;
+    let Order { id, hold, buyer, partner: _, channel, payment, placed_at_ms: _, seats, state } = order;
     let state = match state {
         onsale_domain::order::OrderState::Paid => OrderState::Paid,
         onsale_domain::order::OrderState::Cancelled => OrderState::Cancelled,
@@ -55,6 +55,8 @@ pub struct OrderExtras {
     premium: i64,
     history: OrderHistory,
     reference: String,
+    /// The date of the order, which can differ from its log time.
+    placed_at_ms: u64,
 }
 
 pub fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
@@ -62,6 +64,7 @@ pub fn extras(sale: &Sale, order: OrderId) -> OrderExtras {
         priced: sale.price_of_order(order),
         reference: sale.order_reference(order).unwrap_or_default().into(),
         premium: sale.premium(order),
+        placed_at_ms: sale.order(order).map_or(0, |it| sale.date_of(it.placed_at_ms)),
         history: sale.order_history(order).unwrap_or_default(),
     }
 }

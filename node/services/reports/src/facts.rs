@@ -94,7 +94,7 @@ impl EventFacts {
     pub fn with_sale(self, sale: &Sale) -> EventFacts {
         let (counts, orders) = (sale.counts(), sale.orders_placed());
         let placed_at =
-            |number| sale.nth_order(number).and_then(|id| sale.order(id)).map_or(0, |order| order.placed_at_ms);
+            |number| sale.nth_order(number).and_then(|id| sale.order(id)).map_or(0, |it| sale.date_of(it.placed_at_ms));
         EventFacts {
             revision: sale.revision().0,
             orders,
@@ -215,7 +215,7 @@ impl OrderFacts {
             contact: sale.contact(id).cloned(),
             name: String::new(),
             mail: String::new(),
-            order,
+            order: sale.dated(order),
             priced,
         })
     }

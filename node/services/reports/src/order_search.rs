@@ -81,7 +81,7 @@ impl OrderSearch {
         let filter = &self.filter;
         filter.state.is_none_or(|state| state == order.state)
             && filter.partner.is_none_or(|id| id == order.partner.0)
-            && filter.placed_ms.contains(&order.placed_at_ms)
+            && filter.placed_ms.contains(&sale.date_of(order.placed_at_ms))
             && (filter.words.trim().is_empty()
                 || self.numbers.contains(&number)
                 || self.matches_id_or_seat(&order)

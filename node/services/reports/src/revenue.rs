@@ -45,7 +45,7 @@ impl RevenueWalk {
     /// Reads up to `size` orders and postings, and returns whether the walk is complete.
     pub fn step(&mut self, sale: &Sale, size: u32) -> bool {
         // Cap the period at the time of the first step, so that it includes both halves of a transaction or neither.
-        self.period_ms.end = self.period_ms.end.min(sale.now_ms() + 1);
+        self.period_ms.end = self.period_ms.end.min(sale.date_of(sale.now_ms()) + 1);
         if !overlaps(&self.period_ms, &sale.revenue_period_ms()) {
             return true;
         }
@@ -60,7 +60,7 @@ impl RevenueWalk {
         // A posting made since the first step, but in the same millisecond, belongs to the period and was not read. In
         // that case, discard the sums and start again.
         let later = sale.ledger().posting(postings);
-        let is_complete = later.is_none_or(|posting| posting.at_ms >= self.period_ms.end);
+        let is_complete = later.is_none_or(|posting| sale.date_of(posting.at_ms) >= self.period_ms.end);
         if !is_complete {
             self.days.clear();
         }

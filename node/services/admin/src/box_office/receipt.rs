@@ -122,13 +122,13 @@ impl OrderReceipt {
         let rates = amounts.by_rate().into_iter();
         let taxes = rates.map(|(tax_ppm, it)| ReceiptTax { tax_ppm, net: it.gross - it.tax, tax: it.tax });
         let payments = sale.till_entries(order).map(|entry| ReceiptPayment {
-            at: time_text(entry.at_ms),
+            at: time_text(sale.date_of(entry.at_ms)),
             method: entry.tender.method.into(),
             amount: entry.amount,
             tendered: entry.tender.tendered,
             is_credit: is_credit(entry),
         });
-        let placed_at_ms = sale.order(order)?.placed_at_ms;
+        let placed_at_ms = sale.date_of(sale.order(order)?.placed_at_ms);
         let credit = sale.exchanged_from(order).map(|(_, it)| ReceiptPayment {
             at: time_text(placed_at_ms),
             method: PaymentMethod::Other,
@@ -163,7 +163,7 @@ fn refunded_elsewhere(sale: &Sale, order: OrderId) -> Option<ReceiptPayment> {
     let refunded: i64 = refunds.iter().map(|(_, amount)| amount).sum();
     let paid_out: i64 = sale.till_entries(order).map(|it| it.amount.min(0)).sum();
     Some(ReceiptPayment {
-        at: time_text(refunds.last()?.0),
+        at: time_text(sale.date_of(refunds.last()?.0)),
         method: PaymentMethod::Other,
         // Refunds are negative. Leave out the part that a till paid, and the part that is still owed.
         amount: (refunded - paid_out + sale.debt(Creditor::Buyer { order })).min(0),

@@ -99,9 +99,9 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
         // Printed order numbers start at 1. `number` is the order's zero-based index in the event.
         let number = sale.printed_number(order)? - 1;
         let steps = stored_steps(sale, event_id, order, number)?;
-        Some((steps, number, sale.audit_log(), sale.outbox_of(number)))
+        Some((steps, number, sale.audit_log(), sale.outbox_of(number), sale.extensions().clock_offsets.clone()))
     });
-    let (mut steps, number, log, outbox) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (mut steps, number, log, outbox, offsets) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     // Neither list has an index by order, so their copies are searched on another thread.
     let search = blocking(move || {
         let entries = Vec::from_iter(outbox);
@@ -124,6 +124,9 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
     });
     steps.extend(messages.await?);
     steps.sort_by_key(|step| step.at_ms);
+    for step in &mut steps {
+        step.at = time_text(offsets.date_of(step.at_ms));
+    }
     for step in steps.iter_mut().filter(|step| !step.by.is_empty()) {
         step.by = clerk_name(admin, &step.by);
     }
@@ -132,7 +135,7 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
 
 impl Step {
     fn new(at_ms: u64, kind: Kind) -> Step {
-        Step { at_ms, at: time_text(at_ms), kind, ..Step::default() }
+        Step { at_ms, kind, ..Step::default() }
     }
 }
 

@@ -59,6 +59,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
             is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)
         }),
         UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
+        ProvisionalDates => vec![],
         DailyQuotas => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],

@@ -32,7 +32,7 @@ use crate::type_erased::blocking;
 impl Admin {
     /// Returns a copy of the ledger, and the end of each closed period.
     pub(crate) async fn read_ledger(&self, event_id: u64) -> Answer<(onsale_domain::ledger::Ledger, Vec<u64>)> {
-        self.query(event_id, |sale, _| (sale.ledger().clone(), sale.after_sale_header().closed_ms.clone())).await
+        self.query(event_id, |sale, _| (sale.dated_ledger(), sale.after_sale_header().closed_ms.clone())).await
     }
 
     pub async fn balances(&self, event_id: u64) -> Answer<responses::Balances> {
@@ -107,6 +107,11 @@ impl Admin {
 
     /// Closes a settlement period. An `until_ms` of 0 means now.
     pub async fn close_period(&self, event_id: u64, key: IdempotencyKey, until_ms: u64) -> Answer<responses::Applied> {
+        // The dates of recent postings may still change, and a closed period must not.
+        if !self.parts.components.wall.is_confirmed() {
+            let reason = "cannot close a period while the time is provisional. See `onsale ctl clock`";
+            return Err(Problem::new(Reason::Conflict, reason).into());
+        }
         self.record_holders(event_id).await?;
         self.run_service(event_id, key, Service::ClosePeriod { until_ms }).await
     }

@@ -385,6 +385,7 @@ pub(super) fn format_for(destination: &DestinationConfig) -> Format {
 /// Returns a ledger posting. A partner gets only the legs of its own account.
 fn posting(sale: &Sale, number: u32, only_partner: Option<PartnerId>) -> Option<Value> {
     let mut posting = ledger::posting(sale.ledger(), number)?;
+    posting.at = onsale_api::timestamp::format(sale.date_of(sale.ledger().posting(number)?.at_ms) as i64);
     if let Some(partner) = only_partner {
         let account = format!("partner:{}", partner.0);
         posting.legs.retain(|leg| leg.account == account);

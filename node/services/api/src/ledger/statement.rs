@@ -54,7 +54,8 @@ impl PartnerSums {
         });
         let (first, end) = (self.next, self.next.saturating_add(count));
         let mut add = |partner: PartnerId, currency: Currency, at_ms: u64, item: PartnerItem, amount: i64| {
-            if at_ms >= self.period_ms.end || at_ms > extent.now_ms {
+            let (is_new, at_ms) = (at_ms > extent.now_ms, sale.date_of(at_ms));
+            if is_new || at_ms >= self.period_ms.end {
                 return;
             }
             let sums = self.sums.entry((partner, currency)).or_default();

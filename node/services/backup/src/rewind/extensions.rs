@@ -65,6 +65,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         sellers: _,
         // Undone. At worst, a person who was erased later can buy up to a limit again.
         erased_buyers: _,
+        // Undone with the records that they date.
+        clock_offsets: _,
     } = base;
     let mut later_holders = last.holders.records.iter().skip(holders.records.len());
     let has_override = later_holders.any(|it| it.is_override);
@@ -213,6 +215,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         directory_entry: last.directory_entry,
         sellers: last.sellers,
         erased_buyers: None,
+        clock_offsets: last.clock_offsets,
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
@@ -257,6 +260,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         series: _,
         directory_entry: _,
         erased_buyers: _,
+        clock_offsets,
     } = recorded;
     if let Some(references) = references {
         merged.reinstate_references(references, changed);
@@ -271,6 +275,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
     }
     merged.reinstate_corrections(corrections, changed);
     merged.merge_filed_invoices(invoices);
+    merged.reinstate_clock_offsets(clock_offsets);
     merged.reinstate_season_cards(season_cards);
     merged.reinstate_imports(imports);
     merged.reinstate_renewals(renewals, changed);

@@ -77,7 +77,7 @@ pub(super) fn entry(
     Some(FeedEntry {
         id: id(subject, kind, facts),
         kind: kind.into(),
-        at_ms,
+        at_ms: sale.date_of(at_ms),
         order: Some(order_message(order, Vec::new(), extras)),
         ..entry
     })

@@ -23,8 +23,8 @@ impl Business {
         let (mut first_ms, mut last_ms) = (u64::MAX, 0);
         let mut add = |at_ms: u64| (first_ms, last_ms) = (at_ms.min(first_ms), at_ms.max(last_ms));
         sale.revenue_lines(0..sale.revenue_len(), &mut |line| add(line.at_ms));
-        sale.ledger().postings().for_each(|it| add(it.at_ms));
-        sale.all_till_entries().for_each(|it| add(it.at_ms));
+        sale.ledger().postings().for_each(|it| add(sale.date_of(it.at_ms)));
+        sale.all_till_entries().for_each(|it| add(sale.date_of(it.at_ms)));
         let unsettled = sale.ledger().balances().filter_map(|leg| match leg.account {
             Account::Partner { partner } => Some(partner),
             _ => None,

@@ -144,6 +144,7 @@ impl OrderFilter {
     pub(super) fn of(event_id: u64, sale: &Sale, layout: &[u8], master: Option<&MasterKeys>) -> OrderFilter {
         let (mut hashes, mut first_ms, mut last_ms) = (Vec::new(), u64::MAX, 0);
         for order in (0..sale.orders_placed()).filter_map(|it| sale.order(sale.nth_order(it)?)) {
+            let order = sale.dated(order);
             first_ms = order.placed_at_ms.min(first_ms);
             last_ms = order.placed_at_ms.max(last_ms);
             hashes.push(order_hash(order.id));

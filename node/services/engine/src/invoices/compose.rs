@@ -73,7 +73,7 @@ impl OrderFacts {
         let documents = Vec::from_iter(filed.iter().chain(&missing).map(|it| Arc::clone(&it.document)));
         let reissues = replaces_receipt && documents.last().is_some_and(|it| it.heading.is_receipt);
         let mut drafts = sale.invoice_drafts(id, &documents, reissues);
-        let mut price = sale.price_of_order(id);
+        let (mut price, now_ms) = (sale.price_of_order(id), sale.date_of(now_ms));
         for draft in &mut drafts {
             // The log time of an idle event may be days old.
             if reissues {

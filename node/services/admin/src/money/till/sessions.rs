@@ -259,7 +259,7 @@ fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
 }
 
 fn step(caller: &Caller, key: IdempotencyKey, action: Action) -> Step {
-    Step { action, call: key.0, clerk: caller.by.key_id.clone(), at_ms: caller.admin.confirmed_ms(), ..Step::default() }
+    Step { action, call: key.0, clerk: caller.by.key_id.clone(), at_ms: caller.admin.now_ms(), ..Step::default() }
 }
 
 async fn append(caller: &Caller, till: Till, step: Step) -> Answer<TillSession> {

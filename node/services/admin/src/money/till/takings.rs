@@ -168,9 +168,9 @@ async fn of_session(
     }
     // Outside a session, a caller who may not read the finances sees only their own payments.
     let only_clerk = (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
-    let is_wanted = move |entry: &TillEntry| {
+    let is_wanted = move |entry: &TillEntry, date_ms: u64| {
         entry.amount != 0
-            && parts.iter().any(|(part, _)| part.contains(&entry.at_ms))
+            && parts.iter().any(|(part, _)| part.contains(&date_ms))
             && session.is_none_or(|id| id == entry.tender.session)
             && only_clerk.as_ref().is_none_or(|id| *id == entry.tender.clerk)
     };
@@ -192,8 +192,8 @@ async fn of_session(
 }
 
 /// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
-fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry) -> bool, is_visible: impl Fn(u64) -> bool) -> EventTakings {
-    let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry)));
+fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry, u64) -> bool, is_visible: impl Fn(u64) -> bool) -> EventTakings {
+    let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry, sale.date_of(entry.at_ms))));
     entries.sort_by_key(|entry| Reverse(entry.at_ms));
     let mut totals = BTreeMap::new();
     for entry in &entries {
@@ -229,7 +229,7 @@ fn payment(sale: &Sale, entry: &TillEntry) -> TillPayment {
         Purpose::Payout => "payout",
     };
     TillPayment {
-        at: time_text(entry.at_ms),
+        at: time_text(sale.date_of(entry.at_ms)),
         order_id: id_text(entry.order.0),
         number: sale.printed_number(entry.order).unwrap_or(0),
         clerk: entry.tender.clerk.clone(),

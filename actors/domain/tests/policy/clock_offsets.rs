@@ -1,0 +1,56 @@
+//! Tests the dates of records that are made while log time is behind the system clock.
+
+use onsale_domain::command::Service::{SetClockOffset, SkipGap};
+use onsale_domain::ids::OrderId;
+
+use crate::policy::shop::{DAY_MS, Shop};
+
+/// Sells an order a second before, and one a second after, the system clock jumps by a week.
+fn sell_around_a_jump() -> (Shop, [OrderId; 2], u64) {
+    let mut shop = Shop::new("");
+    let (before, last_ms) = (shop.buy(1, ""), shop.now_ms);
+    shop.now_ms += 1_000;
+    shop.run(SetClockOffset { last_ms, offset_ms: 7 * DAY_MS });
+    shop.now_ms += 1_000;
+    let during = shop.buy(1, "");
+    (shop, [before, during], last_ms)
+}
+
+/// Returns an order's date, after checking that the ledger and the revenue agree with it.
+fn date(shop: &Shop, order: OrderId) -> u64 {
+    let date_ms = shop.sale.dated(shop.sale.order(order).unwrap()).placed_at_ms;
+    let ledger = shop.sale.dated_ledger();
+    assert_eq!(ledger.postings().find(|it| it.order == order).unwrap().at_ms, date_ms);
+    let mut has_revenue = false;
+    shop.sale.revenue_lines(0..shop.sale.revenue_len(), &mut |line| has_revenue |= line.at_ms == date_ms);
+    assert!(has_revenue && shop.sale.revenue_period_ms().contains(&date_ms));
+    date_ms
+}
+
+#[test]
+fn order_keeps_the_date_of_the_system_clock_once_that_is_confirmed() {
+    // A restart between the confirmation and the sale's next entry loses the gap, and only the offset ends.
+    for knows_gap in [true, false] {
+        let (mut shop, [before, during], since_ms) = sell_around_a_jump();
+        let (last_ms, to_ms) = (shop.now_ms, shop.now_ms + 7 * DAY_MS);
+        assert_eq!([date(&shop, before), date(&shop, during)], [since_ms, to_ms]);
+        if knows_gap {
+            shop.run(SkipGap { since_ms, to_ms });
+        }
+        shop.now_ms = to_ms + 1_000;
+        if !knows_gap {
+            shop.run(SetClockOffset { last_ms, offset_ms: 0 });
+        }
+        let after = shop.buy(1, "");
+        assert_eq!([before, during, after].map(|it| date(&shop, it)), [since_ms, to_ms, to_ms + 1_000]);
+    }
+}
+
+#[test]
+fn dates_of_a_wrong_clock_are_taken_back() {
+    let (mut shop, [_, during], _) = sell_around_a_jump();
+    let last_ms = shop.now_ms;
+    shop.now_ms += DAY_MS;
+    shop.run(SetClockOffset { last_ms, offset_ms: 0 });
+    assert_eq!(date(&shop, during), last_ms);
+}

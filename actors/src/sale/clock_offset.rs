@@ -1,0 +1,32 @@
+//! Tells a sale how far the system clock is ahead of a provisional time, so that its records get the right dates.
+
+use onsale_domain::Feature;
+use onsale_domain::clock_offsets::PRECISION_MS;
+use onsale_domain::command::Service;
+
+use super::owner::{Owner, State};
+
+impl Owner {
+    /// Proposes the present offset if the sale has another. Unless calls follow, it only corrects an earlier one, so
+    /// that a jump of the clock writes nothing to idle events.
+    pub(super) fn sync_clock_offset(&mut self, has_calls: bool) {
+        let State::Live { sale, .. } = &self.state else {
+            return;
+        };
+        let recorded_ms = match self.proposed_clock_offset {
+            Some((proposal, offset_ms)) if self.is_pending(proposal) => offset_ms,
+            _ => sale.extensions().clock_offsets.current_ms(),
+        };
+        let clock = &self.context.clock;
+        if (recorded_ms == 0 && !has_calls) || self.term.is_none() || self.stalled.is_some() || !clock.is_set() {
+            return;
+        }
+        let offset_ms = clock.unconfirmed_ms().map_or(0, |at_ms| at_ms.saturating_sub(clock.now_ms()));
+        let has_changed = if offset_ms == 0 { recorded_ms > 0 } else { offset_ms.abs_diff(recorded_ms) > PRECISION_MS };
+        // A confirmation publishes its gap first, and `SkipGap` then ends the offset.
+        if has_changed && self.gap().is_none() && Feature::ProvisionalDates.is_active_at(self.level.get()) {
+            self.proposed_clock_offset = Some((self.next_proposal, offset_ms));
+            self.propose_internal(Service::SetClockOffset { last_ms: self.time.last_ms(), offset_ms }.into());
+        }
+    }
+}
