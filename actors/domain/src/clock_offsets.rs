@@ -75,7 +75,8 @@ impl Sale {
     pub fn reinstate_clock_offsets(&mut self, recorded: &ClockOffsets) {
         let own = &mut Arc::make_mut(&mut self.extensions.clock_offsets).spans;
         for span in recorded.spans.iter().filter(|it| it.until_ms.is_some()) {
-            let overlaps = |it: &Span| Some(it.from_ms) <= span.until_ms && it.until_ms.is_none_or(|ms| span.from_ms <= ms);
+            let overlaps =
+                |it: &Span| Some(it.from_ms) <= span.until_ms && it.until_ms.is_none_or(|ms| span.from_ms <= ms);
             if own.len() < SPANS_MAX && !own.iter().any(overlaps) {
                 own.insert(own.partition_point(|it| it.from_ms < span.from_ms), *span);
             }

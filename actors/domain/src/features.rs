@@ -166,6 +166,7 @@ features! {
     5 RetriedWebhooks "An entry that a partner's webhook refuses is sent again for three days.";
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
     5 ProvisionalDates "While the clock awaits confirmation, orders, invoices and books are dated by the system clock.";
+    5 ExpiringTexts "Notes, references, receipts and the names of groups are erased when the retention of contacts ends.";
     5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }
 

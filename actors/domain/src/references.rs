@@ -165,6 +165,25 @@ impl Sale {
         }
     }
 
+    pub(crate) fn erase_order_references(&mut self, order: OrderId) {
+        let partner = self.orders.get(order).map(|it| it.partner);
+        if let (Some(partner), Some(table)) = (partner, &mut self.extensions.references) {
+            Arc::make_mut(table).erase_text(Subject::order(partner, order));
+        }
+    }
+
+    pub(crate) fn has_unplaced_references(&self) -> bool {
+        self.references().is_some_and(|it| it.unplaced_with_text().next().is_some())
+    }
+
+    pub(crate) fn erase_unplaced_references(&mut self) {
+        if let Some(table) = self.extensions.references.as_mut().map(Arc::make_mut) {
+            for subject in Vec::from_iter(table.unplaced_with_text()) {
+                table.erase_text(subject);
+            }
+        }
+    }
+
     fn references(&self) -> Option<&References> {
         self.extensions.references.as_deref()
     }

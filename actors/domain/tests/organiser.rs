@@ -360,3 +360,19 @@ fn tag_of_an_unfinished_campaign_cannot_be_deleted() {
     actor.run(Service::CancelMailing { id: 1 }).unwrap();
     assert_eq!(actor.run(delete()), Ok(()));
 }
+
+#[test]
+fn notes_of_cash_sessions_are_kept_as_long_as_invoices() {
+    let mut actor = Actor::new();
+    for (id, years) in [(1, 12), (2, 10)] {
+        for (call, action) in [(1, Action::Open), (2, Action::Close)] {
+            let mut change = Box::new(session(id, action, call));
+            change.steps[0].at_ms = NOW_MS - years * 365 * 86_400_000;
+            assert_eq!(actor.run(Service::AppendToTill { change }), Ok(()));
+        }
+    }
+    assert!(actor.0.has_overdue_texts(0, NOW_MS));
+    assert_eq!(actor.run(Service::ExpireTexts { starts_at_ms: 0 }), Ok(()));
+    assert!(!actor.0.has_overdue_texts(0, NOW_MS));
+    assert_eq!([1, 2].map(|id| actor.state().tills.get(id).unwrap().steps[0].note.len()), [0, 500]);
+}

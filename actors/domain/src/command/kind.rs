@@ -79,6 +79,7 @@ impl CommandKind {
             CommandKind::EraseEnvelopes
                 | CommandKind::ExpireEnvelopes
                 | CommandKind::ExpireInvoices
+                | CommandKind::ExpireTexts
                 | CommandKind::RewrapEnvelopes
                 | CommandKind::EraseCustomers
                 | CommandKind::EraseConsents

@@ -203,6 +203,9 @@ with_organiser_commands! {
     98 ExpireEnvelopes "expire_envelopes" Leader Neither Repeated Other 2 =>
         { starts_at_ms: u64 }
         seasons: Ok(()), apply: sale.expire_envelopes(*starts_at_ms);
+    149 ExpireTexts "expire_texts" Leader Neither Repeated Other 5 =>
+        { starts_at_ms: u64 }
+        seasons: Ok(()), apply: sale.expire_texts(*starts_at_ms);
     99 RecordCheck "record_check" Operator Neither Repeated Other 2 =>
         { envelope: u32, is_match: bool }
         seasons: Ok(()), apply: sale.record_check(*envelope, *is_match);

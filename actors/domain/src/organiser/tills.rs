@@ -104,6 +104,25 @@ impl Tills {
         closed.chain(self.open.values())
     }
 
+    /// Returns the sessions with a note that were closed before a time.
+    pub(crate) fn with_notes(&self, before_ms: u64) -> impl Iterator<Item = u128> {
+        let closed = self.closed.values().flat_map(|it| it.sessions.values());
+        // IDs are in the order of opening.
+        let opened = closed.take_while(move |it| it.steps.first().is_some_and(|step| step.at_ms < before_ms));
+        let due = opened.filter(move |it| it.closing().is_some_and(|step| step.at_ms < before_ms));
+        due.filter(|it| it.steps.iter().any(|step| !step.note.is_empty())).map(|it| it.id)
+    }
+
+    pub(crate) fn erase_notes(&mut self, before_ms: u64) {
+        for id in Vec::from_iter(self.with_notes(before_ms)) {
+            if let Some((_, chunk)) = self.closed.range_mut(..=id).next_back()
+                && let Some(session) = Arc::make_mut(chunk).sessions.get_mut(&id)
+            {
+                Arc::make_mut(session).steps.iter_mut().for_each(|step| step.note.clear());
+            }
+        }
+    }
+
     /// Appends the only step of `change` to its session. A retry changes nothing.
     pub(crate) fn append(&mut self, change: &Session) -> Result<(), Rejection> {
         let step = match change.steps.as_slice() {

@@ -115,6 +115,20 @@ impl References {
         self.attach(order, Entry { calls, turn, ..recorded.clone() });
     }
 
+    /// Returns the holds and unplaced orders that have a reference.
+    pub(super) fn unplaced_with_text(&self) -> impl Iterator<Item = Subject> {
+        let subjects = self.unplaced.iter().map(|(_, subject)| *subject);
+        subjects.filter(|it| self.entry(*it).is_some_and(|entry| entry.references().next().is_some()))
+    }
+
+    /// Erases the text of a subject's references. Its calls stay, so a retry still gets the first answer.
+    pub(super) fn erase_text(&mut self, subject: Subject) {
+        if self.entries.contains_key(&subject) {
+            let Entry { calls, turn, .. } = self.detach(subject);
+            self.attach(subject, Entry { calls, turn, ..Entry::default() });
+        }
+    }
+
     pub(super) fn remove(&mut self, subject: Subject) {
         for call in self.detach(subject).calls {
             self.keys.remove(&(subject.partner, call.key));

@@ -173,3 +173,19 @@ fn retry_learns_the_id_of_the_attempt_that_succeeded() {
     restart_a_month_later(sale);
     assert_eq!(place(sale, 4), Some(3));
 }
+
+#[test]
+fn expired_references_are_erased_and_still_answer_retries() {
+    let sale = &mut open();
+    let calls = || [("Ada's cart", hold(1)), ("ada@example.org", confirm(1))];
+    let first = calls().map(|(reference, command)| done(sale, reference, command));
+    done(sale, "Bob's cart", hold(2));
+    let expire = request("", Service::ExpireTexts { starts_at_ms: 1 }.into());
+    for (months, references) in [(13, 3), (14, 0)] {
+        sale.apply(months * MONTH_MS, &expire, &mut Vec::new());
+        assert_eq!(sale.references().unwrap().fingerprints().count(), references);
+    }
+    assert_eq!(crate::invariants::check(sale), []);
+    assert_eq!(sale.order_reference(OrderId(1)), None);
+    assert_eq!(calls().map(|(reference, command)| send(sale, reference, command)), first);
+}

@@ -80,7 +80,7 @@ impl Term {
         Term { statement: String::new(), keep_days }
     }
 
-    pub(super) fn keep_ms(&self) -> u64 {
+    pub(crate) fn keep_ms(&self) -> u64 {
         DAY_MS.saturating_mul(self.keep_days.into())
     }
 }

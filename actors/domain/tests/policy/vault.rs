@@ -185,3 +185,30 @@ fn envelope_links_to_its_predecessor_only_for_the_same_person() {
         assert_eq!(shop.sale.vault().get(number).unwrap().replaces, replaces);
     }
 }
+
+#[test]
+fn texts_expire_with_the_contacts_and_those_of_an_erased_buyer_with_the_event() {
+    let mut shop = Shop::new("notifications = 'mail'");
+    let orders = ["ada@example.org", "bob@example.org"].map(|email| {
+        let order = shop.buy(1, "");
+        shop.run(set_email(order, email));
+        shop.run(RecordReceipt { order, destination: "mail".into(), text: format!("Posted to {email}") });
+        order
+    });
+    shop.run(onsale_domain::command::Command::SetNote { note: "Bob needs the ramp." });
+    shop.run(EraseEnvelopes { numbers: vec![0] });
+    let ends_ms = shop.sale.retention_starts_ms(START_MS);
+    // Returns whether each order has its receipt, and the event its note.
+    let mut kept_at = |now_ms| {
+        shop.now_ms = now_ms;
+        if shop.sale.has_overdue_texts(START_MS, now_ms) {
+            shop.run(ExpireTexts { starts_at_ms: START_MS });
+        }
+        assert!(!shop.sale.has_overdue_texts(START_MS, now_ms));
+        (orders.map(|it| !shop.sale.after_sale_record(it).unwrap().receipts.is_empty()), !shop.sale.note().is_empty())
+    };
+    assert_eq!(kept_at(ends_ms - 1), ([true, true], true));
+    assert_eq!(kept_at(ends_ms), ([false, true], true));
+    assert_eq!(kept_at(ends_ms + 400 * DAY_MS - 1), ([false, true], true));
+    assert_eq!(kept_at(ends_ms + 400 * DAY_MS), ([false, false], false));
+}

@@ -154,6 +154,7 @@ pub(super) fn all() -> Vec<Service> {
         NoteReading { reading: DisclosureKind::Export, numbers: vec![1] },
         EraseEnvelopes { numbers: vec![1] },
         ExpireEnvelopes { starts_at_ms: 15 },
+        ExpireTexts { starts_at_ms: 15 },
         SetDefaultEmail { destination: text("shop") },
         DeliverMessages { batch: onsale_domain::protocol::Batch { from: onsale_domain::ids::SaleId(2), to: onsale_domain::ids::SaleId(1), packets: Vec::new() } },
         AcknowledgeMessages { peer: onsale_domain::ids::SaleId(2), up_to: Default::default(), is_gone: false },

@@ -118,12 +118,13 @@ fn scan(d: &Draw<'_>) -> Option<()> {
 fn handle_envelope(d: &Draw<'_>) -> Option<()> {
     let vault = d.sale.vault();
     let (number, entry) = d.pick((0..vault.total_stored()).filter_map(|it| Some((it, vault.get(it)?))))?;
-    d.send(match d.below(6) {
+    d.send(match d.below(7) {
         0 => Service::EraseEnvelopes { numbers: vec![number] },
         1 => Service::NoteReading { reading: DisclosureKind::Export, numbers: vec![number] },
         2 => Service::RecordCheck { envelope: number, is_match: d.one_in(2) },
         3 => Service::RewrapEnvelopes { keys: vec![((number, entry.envelope.fingerprint), vec![7])] },
         4 => Service::ExpireEnvelopes { starts_at_ms: d.sale.policy().starts_at_ms },
+        5 => Service::ExpireTexts { starts_at_ms: d.sale.policy().starts_at_ms },
         _ => Service::SetPrivacy { terms: Arc::new(vault.terms().clone()) },
     })
 }

@@ -101,7 +101,8 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
         let steps = stored_steps(sale, event_id, order, number)?;
         Some((steps, number, sale.audit_log(), sale.outbox_of(number), sale.extensions().clock_offsets.clone()))
     });
-    let (mut steps, number, log, outbox, offsets) = (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+    let (mut steps, number, log, outbox, offsets) =
+        (read.await?).ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
     // Neither list has an index by order, so their copies are searched on another thread.
     let search = blocking(move || {
         let entries = Vec::from_iter(outbox);

@@ -11,10 +11,10 @@ use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::map::SaleEntry;
-use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::organiser::invoices::KEEP_YEARS;
+use onsale_domain::{Feature, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::customers::Customers;
 
@@ -55,10 +55,17 @@ impl Admin {
     async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
         let entry = self.event_entry(replica.id().0)?;
         let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
-        let read =
-            move |sale: &Sale, now_ms| has_overdue_data(sale, starts_at_ms, now_ms) || sale.vault().has_checkouts();
+        let erases_texts = self.erases_texts();
+        let read = move |sale: &Sale, now_ms| {
+            has_overdue_data(sale, starts_at_ms, now_ms)
+                || sale.vault().has_checkouts()
+                || (erases_texts && sale.has_overdue_texts(starts_at_ms, now_ms))
+        };
         let now_ms = self.confirmed_ms();
-        let archived = move |summary: &ArchiveSummary| Some(summary.expiries.are_due(starts_at_ms, now_ms));
+        let archived = move |summary: &ArchiveSummary| {
+            let has_texts = erases_texts && summary.expiries.has_overdue_texts(starts_at_ms, now_ms);
+            Some(has_texts || summary.expiries.are_due(starts_at_ms, now_ms))
+        };
         let needs = replica.read_or_cached(read, archived).await;
         needs.map_err(|failure| self.read_failed(failure))
     }
@@ -90,10 +97,36 @@ impl Admin {
             let expire = Service::ExpireEnvelopes { starts_at_ms };
             self.run_service(event_id, IdempotencyKey(0), expire).await?;
         }
+        let starts_at_ms = self.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
+        self.expire_texts(&self.leading_replica(event_id)?, starts_at_ms).await?;
         self.drop_checkouts(event_id).await
     }
 
-    /// Deletes the invoices and the payers' texts whose retention has ended, if this node leads their organiser.
+    fn erases_texts(&self) -> bool {
+        Feature::ExpiringTexts.is_active_at(self.map().log_level())
+    }
+
+    /// Erases the notes and references of an event or an organiser whose retention has ended.
+    async fn expire_texts(&self, replica: &SaleHandle, starts_at_ms: u64) -> Answer<()> {
+        if !self.erases_texts() {
+            return Ok(());
+        }
+        for _ in 0..COMMANDS_MAX {
+            let now_ms = self.confirmed_ms();
+            let is_due = move |sale: &Sale, sale_ms: u64| sale.has_overdue_texts(starts_at_ms, sale_ms.min(now_ms));
+            let archived = move |summary: &ArchiveSummary| {
+                (!summary.expiries.has_overdue_texts(starts_at_ms, now_ms)).then_some(false)
+            };
+            let is_due = replica.read_or_cached(is_due, archived).await;
+            if !is_due.map_err(|failure| self.read_failed(failure))? {
+                break;
+            }
+            self.run_for_actor(replica.id().0, IdempotencyKey(0), Service::ExpireTexts { starts_at_ms }).await?;
+        }
+        Ok(())
+    }
+
+    /// Deletes the invoices, payers' texts and notes whose retention has ended, if this node leads their organiser.
     async fn expire_records(&self, organiser: &SaleEntry) -> Answer<()> {
         let cluster = &self.parts.cluster;
         let may_erase =
@@ -118,7 +151,7 @@ impl Admin {
             }
             self.run_for_actor(organiser.sale_id, IdempotencyKey(0), Service::ExpireInvoices { before_day }).await?;
         }
-        Ok(())
+        self.expire_texts(&replica, 0).await
     }
 
     /// Erases the contact details that buyers entered for orders that they never paid.

@@ -3,12 +3,15 @@
 use std::collections::BTreeMap;
 
 use onsale_domain::Sale;
+use onsale_domain::command::TextTerm;
 
 /// Determines when a sale's earliest personal data expires, even if the event is rescheduled in the cluster map.
 pub struct Expiries {
     ends_ms: u64,
     /// Maps each retention period to the creation time of its oldest envelope (an encrypted personal record).
     oldest: BTreeMap<u64, u64>,
+    /// The free texts that expire first.
+    texts: Vec<TextTerm>,
 }
 
 impl Expiries {
@@ -21,7 +24,17 @@ impl Expiries {
                 oldest.entry(vault.retained_until_ms(envelope, 0) - envelope.at_ms).or_insert(envelope.at_ms);
             *oldest_ms = envelope.at_ms.min(*oldest_ms);
         }
-        Expiries { ends_ms: sale.retention_starts_ms(0), oldest }
+        // A text without a time of its own may never expire, and must not hide the others.
+        let kind = |it: &TextTerm| (it.keep_ms, it.at_ms == 0);
+        let mut texts = Vec::from_iter(sale.text_terms());
+        texts.sort_unstable_by_key(|it| (kind(it), it.at_ms));
+        texts.dedup_by_key(|it| kind(it));
+        texts.shrink_to_fit();
+        Expiries { ends_ms: sale.retention_starts_ms(0), oldest, texts }
+    }
+
+    pub fn has_overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> bool {
+        self.texts.iter().any(|it| it.is_due(self.ends_ms.max(starts_at_ms), now_ms))
     }
 
     /// Returns whether any envelope has expired. Retention runs from the event's end, or from the envelope's creation

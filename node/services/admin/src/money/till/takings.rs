@@ -193,7 +193,8 @@ async fn of_session(
 
 /// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
 fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry, u64) -> bool, is_visible: impl Fn(u64) -> bool) -> EventTakings {
-    let mut entries = Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry, sale.date_of(entry.at_ms))));
+    let mut entries =
+        Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry, sale.date_of(entry.at_ms))));
     entries.sort_by_key(|entry| Reverse(entry.at_ms));
     let mut totals = BTreeMap::new();
     for entry in &entries {
