@@ -177,12 +177,14 @@ fn partner_rotates_tests_and_redelivers_its_webhook() {
 
     let failure = until("the refusal is listed", || partner.list()[0].failures.pop());
     assert_eq!((id_text(&failure.order_id), &*failure.error), (order, "HTTP 422"));
-    receiver.respond_with(200);
     partner.call(redelivery(&webhook_id, None)).unwrap();
+    until("it is refused again", || partner.list()[0].failures.pop().filter(|it| it.at_ms > failure.at_ms));
+    // The entry is retried unasked.
+    receiver.respond_with(200);
     let message = receiver.take();
     assert_eq!(message.header("webhook-id"), failure.entry_id);
     assert!(is_signed(&message, &created.secret));
-    assert_eq!(partner.list()[0].failure_count, 0);
+    until("the failure is gone", || (partner.list()[0].failure_count == 0).then_some(()));
     assert_eq!(error_reason(partner.call(redelivery(&webhook_id, Some("nonsense")))), "BAD_REQUEST");
 
     let mut previous = created.secret;
@@ -204,8 +206,11 @@ fn partner_rotates_tests_and_redelivers_its_webhook() {
             pb::UpdateWebhookRequest { webhook_id: webhook_id.clone(), paused: Some(paused), ..Default::default() };
         partner.call(update).unwrap()
     };
-    pause(true);
+    receiver.respond_with(410);
     let order = partner.buy(event);
+    assert_eq!(until("the webhook is paused", || partner.list().pop().filter(|it| it.paused)).error, "HTTP 410");
+    receiver.respond_with(200);
+    assert!(pause(true).webhook.unwrap().paused);
     std::thread::sleep(std::time::Duration::from_millis(1_500));
     assert!(receiver.accepted.lock().unwrap().is_empty());
     pause(false);

@@ -2,8 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
+use std::net::SocketAddr;
 use std::path::PathBuf;
 use std::sync::Arc;
+use std::time::Duration;
 
 use serde::{Deserialize, Serialize};
 
@@ -11,9 +13,14 @@ use crate::directory::Directory;
 use crate::guard::Allowlist;
 use crate::route::{self, Route};
 use crate::sms::{Sms, SmsService, Template, TemplateKind};
-use crate::smtp::{OAuthConfig, Smtp};
+use crate::smtp::{Mailbox, OAuthConfig, Smtp};
 use crate::webhook::Webhook;
 use crate::{Adapter, text};
+
+/// The default time limit for an SMS service, and for connecting to a mail server.
+pub(crate) const TIMEOUT: Duration = Duration::from_secs(10);
+/// Standard Webhooks recommends 15 to 30 seconds.
+const WEBHOOK_TIMEOUT: Duration = Duration::from_secs(20);
 
 /// All destinations of a node.
 #[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -27,6 +34,9 @@ pub struct Config {
     /// Font files for PDF tickets, in order of preference.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub fonts: Vec<PathBuf>,
+    /// The resolvers that the rehearsal asks for a sender's DNS records, instead of the system's.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub dns_servers: Vec<SocketAddr>,
     pub destinations: Vec<DestinationConfig>,
 }
 
@@ -125,9 +135,10 @@ pub struct DestinationConfig {
     /// The number of messages that a node sends at once. The method of the same name supplies the default.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub connections: Option<usize>,
-    /// The timeout of one delivery attempt. For SMTP, it applies to connecting; any value but the default also replaces
-    /// the protocol's limits for the steps before the message.
-    pub timeout_ms: u64,
+    /// The timeout of one delivery attempt. For SMTP, it applies to connecting; any value but 10 seconds also replaces
+    /// the protocol's limits for the steps before the message. The method `timeout` supplies the default.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub timeout_ms: Option<u64>,
 }
 
 impl DestinationConfig {
@@ -142,10 +153,30 @@ impl DestinationConfig {
         }
     }
 
+    /// Returns the time limit of one attempt.
+    pub fn timeout(&self) -> Duration {
+        let is_webhook = self.service.is_none() && !self.is_smtp();
+        self.timeout_ms.map_or(if is_webhook { WEBHOOK_TIMEOUT } else { TIMEOUT }, Duration::from_millis)
+    }
+
+    fn is_smtp(&self) -> bool {
+        self.to.to_ascii_lowercase().starts_with("smtp")
+    }
+
+    /// Returns the domain from which an SMTP server sends, in ASCII.
+    pub fn sender_domain(&self) -> Option<String> {
+        Mailbox::parse(&self.from).filter(|_| self.is_smtp()).map(|it| it.domain().to_ascii_lowercase())
+    }
+
+    /// Returns whether messages go to a directory or a loopback address.
+    pub fn is_on_this_machine(&self) -> bool {
+        route::is_on_this_machine(&self.to)
+    }
+
     /// Returns whether this sends orders to another machine, although nothing says whose orders it may see.
     pub fn lacks_scope(&self) -> bool {
         let is_scoped = self.all_partners || !self.partner.is_empty() || !self.organiser.is_empty();
-        self.carries == PayloadKind::Orders && !is_scoped && !route::is_on_this_machine(&self.to)
+        self.carries == PayloadKind::Orders && !is_scoped && !self.is_on_this_machine()
     }
 
     fn route(&self, allowlist: &Allowlist) -> Result<Route, String> {
@@ -161,7 +192,7 @@ impl DestinationConfig {
         if !(1..=64).contains(&self.connections()) {
             return Err("connections: must be 1 to 64".into());
         }
-        if !(1..=600_000).contains(&self.timeout_ms) {
+        if self.timeout_ms.is_some_and(|it| !(1..=600_000).contains(&it)) {
             return Err("timeout_ms: must be 1 to 600000".into());
         }
         let mut allowlist = allowlist.for_destination();
@@ -208,7 +239,7 @@ impl Default for DestinationConfig {
             connections: None,
             per_s: 100,
             per_day: None,
-            timeout_ms: 10_000,
+            timeout_ms: None,
         }
     }
 }

@@ -7,7 +7,7 @@ use onsale_payments::signature::standard::Key;
 use crate::guard::Allowlist;
 use crate::route::Route;
 use crate::webhook::Webhook;
-use crate::{Adapter as _, DeliveryError, DestinationConfig, Notification};
+use crate::{Adapter as _, Cause, DeliveryError, DestinationConfig, Notification};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(4);
 
@@ -40,9 +40,8 @@ impl Endpoint {
     /// Makes one blocking attempt. An error omits the response's body, which may come from an allowed private host.
     pub fn deliver(&self, message: &Notification) -> Result<(), DeliveryError> {
         self.0.deliver(message).map(drop).map_err(|mut error| {
-            let why = error.cause_mut().text_mut();
-            if why.starts_with("HTTP ") {
-                *why = why.chars().take("HTTP 500".len()).collect();
+            if let Cause::Http { status, text } = error.cause_mut() {
+                *text = format!("HTTP {status}");
             }
             error
         })

@@ -14,7 +14,7 @@ use crate::{DestinationConfig, http};
 
 /// Returns a client that connects only to the URL's host, which must be public or listed in `allow_private`.
 pub fn guarded_agent(url: &str, allow_private: &[String], timeout: Duration) -> Result<Agent, Message> {
-    let config = DestinationConfig { timeout_ms: timeout.as_millis() as u64, ..Default::default() };
+    let config = DestinationConfig { timeout_ms: Some(timeout.as_millis() as u64), ..Default::default() };
     let guard = AddressGuard::new(allow_private)?.guard(url)?;
     Ok(http::agent(&config, guard)?)
 }

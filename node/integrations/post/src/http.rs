@@ -27,7 +27,7 @@ pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> 
         .build();
     let options = onsale_outbound::Options {
         tls: Some(tls),
-        timeout: Some(Duration::from_millis(config.timeout_ms)),
+        timeout: Some(config.timeout()),
         idle_connections: Some(32),
         ..Default::default()
     };
@@ -56,7 +56,7 @@ pub struct Reply {
     pub body: Vec<u8>,
     /// An error if the body could not be read completely.
     pub read: io::Result<usize>,
-    retry_after: Option<Duration>,
+    pub retry_after: Option<Duration>,
 }
 
 impl From<Response<Body>> for Reply {
@@ -74,14 +74,13 @@ impl From<Response<Body>> for Reply {
     }
 }
 
-impl Reply {
-    /// Returns whether the status is an error in this message alone, so that others can still be sent.
-    pub(crate) fn is_message_error(&self) -> bool {
-        // These concern the credentials, the URL or the server's load, so any other message would fail too.
-        let affects_all = matches!(self.status.as_u16(), 401..=405 | 407 | 408 | 410 | 421 | 425 | 429);
-        self.status.is_client_error() && !affects_all
-    }
+/// Returns whether a status is about one message, so that others may still be accepted.
+pub(crate) fn is_rejection(status: u16) -> bool {
+    // The exceptions concern the credentials, the URL, a lock or the server's load.
+    matches!(status, 400..500) && !matches!(status, 401..=405 | 407 | 408 | 410 | 421 | 423 | 425 | 429)
+}
 
+impl Reply {
     pub fn failure(&self, is_final: bool, reason: String) -> DeliveryError {
         if is_final {
             return DeliveryError::Refused(reason.into());

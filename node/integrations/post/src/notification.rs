@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::{Duration, Instant};
 
-use crate::{Notice, SmtpFailure, text};
+use crate::{Notice, SmtpFailure, http, text};
 
 /// The transport to one destination.
 pub trait Adapter: Send + Sync {
@@ -91,6 +91,11 @@ pub enum DeliveryError {
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum Cause {
     Smtp(SmtpFailure),
+    /// A webhook's response. The text begins with the status.
+    Http {
+        status: u16,
+        text: String,
+    },
     Other(String),
 }
 
@@ -99,7 +104,7 @@ impl Cause {
     pub fn text_mut(&mut self) -> &mut String {
         match self {
             Cause::Smtp(failure) => &mut failure.text,
-            Cause::Other(text) => text,
+            Cause::Http { text, .. } | Cause::Other(text) => text,
         }
     }
 }
@@ -114,7 +119,7 @@ impl fmt::Display for Cause {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
             Cause::Smtp(failure) => f.write_str(&text::excerpt(&failure.to_string())),
-            Cause::Other(text) => f.write_str(text),
+            Cause::Http { text, .. } | Cause::Other(text) => f.write_str(text),
         }
     }
 }
@@ -137,8 +142,26 @@ impl DeliveryError {
     pub fn smtp_failure(&self) -> Option<&SmtpFailure> {
         match self.cause() {
             Cause::Smtp(failure) => Some(failure),
-            Cause::Other(_) => None,
+            Cause::Http { .. } | Cause::Other(_) => None,
         }
+    }
+
+    /// Returns the status with which a webhook's receiver responded.
+    pub fn http_status(&self) -> Option<u16> {
+        match self.cause() {
+            Cause::Http { status, .. } => Some(*status),
+            Cause::Smtp(_) | Cause::Other(_) => None,
+        }
+    }
+
+    /// Returns whether a webhook's receiver called the message invalid. It may also have a wrong secret or clock.
+    pub fn is_rejection(&self) -> bool {
+        self.http_status().is_some_and(http::is_rejection)
+    }
+
+    /// Returns whether a webhook's receiver asked to get no more messages.
+    pub fn is_gone(&self) -> bool {
+        self.http_status() == Some(410)
     }
 
     /// Returns whether an email was sent without an answer, so that it may well arrive.

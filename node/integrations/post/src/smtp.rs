@@ -52,7 +52,7 @@ impl Smtp {
     pub fn open(config: &DestinationConfig, server: Server) -> Result<Self, String> {
         Ok(Self {
             from: server.from.clone(),
-            timeout: Duration::from_millis(config.timeout_ms),
+            timeout: config.timeout(),
             connector: Connector::new(config, server)?,
             pool: Pool::new(config.connections()),
             blame: Mutex::default(),

@@ -1,4 +1,5 @@
-//! Delivers a notification as a signed HTTP request and interprets the response.
+//! Delivers a notification as a signed HTTP request and interprets the response. As Standard Webhooks asks, no
+//! status is final.
 
 use jiff::Timestamp;
 use onsale_payments::signature::standard::{Key, sign};
@@ -8,7 +9,7 @@ use ureq::http::Uri;
 
 use crate::guard::Guard;
 use crate::http::{self, Reply};
-use crate::{Adapter, DeliveryError, DestinationConfig, Notification, PayloadKind, Receipt, envelope, text};
+use crate::{Adapter, Cause, DeliveryError, DestinationConfig, Notification, PayloadKind, Receipt, envelope, text};
 
 const REFERENCE_BYTES_MAX: usize = 128;
 
@@ -60,13 +61,13 @@ fn interpret(reply: Reply) -> Result<Receipt, DeliveryError> {
         return Ok(Receipt { reference: reference(&reply.body).unwrap_or_default() });
     }
     let body = String::from_utf8_lossy(&reply.body);
-    let reason = text::excerpt(&format!("HTTP {} {body}", reply.status.as_u16()));
-    let failure = reply.failure(reply.is_message_error(), reason);
-    // The receiver has locked the record that this message is about.
-    if reply.status == 423 {
-        return Err(failure.into_deferred());
+    let (status, after) = (reply.status.as_u16(), reply.retry_after);
+    let why = Cause::Http { status, text: text::excerpt(&format!("HTTP {status} {body}")) };
+    // With 423, the receiver has locked the record that this message is about.
+    if http::is_rejection(status) || status == 423 {
+        return Err(DeliveryError::Deferred { why, after });
     }
-    Err(failure)
+    Err(DeliveryError::Later { why, after })
 }
 
 fn reference(body: &[u8]) -> Option<String> {

@@ -52,7 +52,7 @@ pub enum BreakerState {
     Open,
     /// One call at a time probes the service.
     HalfOpen,
-    /// An operator has opened it, and no call is made.
+    /// An operator has opened it, or the service has asked for no more calls. No call is made.
     HeldOpen,
 }
 
@@ -73,6 +73,7 @@ struct State {
     failed_at: Option<Instant>,
     is_probing: bool,
     is_held_open: bool,
+    is_disabled: bool,
     /// The Unix time of the last manual override.
     overridden_at_ms: u64,
 }
@@ -134,11 +135,22 @@ impl Breaker {
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
         // The same override is applied repeatedly. Only a new one, recognised by its time (0 if there is none), resets
-        // the failure count.
+        // the failure count and enables the service again.
         if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
-            state.failures = 0;
+            (state.failures, state.is_disabled) = (0, false);
         }
         state.is_held_open = now_ms < until_ms;
+    }
+
+    /// Holds the breaker open until an operator's next override, because the service has asked for no more calls.
+    pub fn disable(&self) {
+        if let Some(shared) = &self.0 {
+            shared.lock().is_disabled = true;
+        }
+    }
+
+    pub fn is_disabled(&self) -> bool {
+        self.read(|state| state.is_disabled)
     }
 
     fn read<T: Default>(&self, read: impl FnOnce(&State) -> T) -> T {
@@ -206,7 +218,7 @@ impl State {
     }
 
     fn current(&self) -> BreakerState {
-        if self.is_held_open {
+        if self.is_held_open || self.is_disabled {
             BreakerState::HeldOpen
         } else if self.failures() < FAILURES_MAX {
             BreakerState::Closed
@@ -283,6 +295,17 @@ mod tests {
         assert!(queued.await.is_ok());
         assert_eq!(breaker.current_state(), BreakerState::Closed);
         assert_eq!(breaker.deferred(), 2);
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn disabled_service_gets_no_probe_until_an_operator_closes_its_breaker() {
+        let breaker = failing(0);
+        breaker.disable();
+        advance(2 * FAILURE_TTL).await;
+        breaker.apply_override(None, 5);
+        assert!(breaker.admit().is_err());
+        breaker.apply_override(Some(&PutBrake { set_at_ms: 1, ..PutBrake::default() }), 5);
+        assert!(breaker.admit().is_ok());
     }
 
     #[tokio::test(start_paused = true)]

@@ -1,9 +1,10 @@
 //! The partners' own webhooks. Each is a position in its partner's feed, stored in the cluster map, so nothing queues.
 //!
-//! Any node serves the partner's `requests`. The root group's leader runs the `delivery`.
+//! Any node serves the partner's `requests`. The root group's leader runs the `delivery`, with its `retries`.
 
 mod delivery;
 mod requests;
+mod retries;
 
 use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex};

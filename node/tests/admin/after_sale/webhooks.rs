@@ -129,11 +129,20 @@ fn every_message_arrives_despite_receiver_failures() {
     });
     assert_eq!(tracked, "SF1");
 
-    // A message rejected with 422 is set aside. Rewinding to the start delivers it, and the others with their old IDs.
-    drain(&sale, 422);
+    // A message that is rejected with 400 is retried. After 410, nothing is sent until an operator says so.
+    *receiver.lock().unwrap() = Receiver { status: 400, ..Receiver::default() };
     sale.block_on(sale.shop.buy(1));
-    assert_eq!(drain(&sale, 422)["set_aside"].as_array().unwrap().len(), 1);
+    until("the message is retried", || (receiver.lock().unwrap().attempts > 1).then_some(()));
+    receiver.lock().unwrap().status = 410;
+    until("the webhook is disabled", || {
+        webhook_status(&sale)["last_trouble"].as_str()?.contains("breakers close post:orders").then_some(())
+    });
+    receiver.lock().unwrap().status = 200;
+    sale.ctl("breakers close post:orders");
     drain(&sale, 200);
+    assert_eq!(received().len(), 1);
+
+    // Rewinding to the start delivers all messages with their old IDs.
     sale.ctl("notifications redeliver EVENT orders --through 0");
     assert_eq!(drain(&sale, 200)["set_aside"], serde_json::json!([]));
     let redelivered = received();

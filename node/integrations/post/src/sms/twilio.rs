@@ -26,7 +26,8 @@ pub(super) fn interpret(reply: &Reply, body: &Value) -> Result<Receipt, Delivery
         return Ok(receipt(&body["sid"]));
     }
     let code = body["code"].as_u64();
-    let is_final = reply.is_message_error() && code.is_some_and(|code| !ACCOUNT_ERRORS.contains(&code));
+    let is_final =
+        crate::http::is_rejection(reply.status.as_u16()) && code.is_some_and(|code| !ACCOUNT_ERRORS.contains(&code));
     let code_text = code.map(|code| code.to_string());
     let failure = failure(reply, code_text.as_deref(), is_final);
     if code.is_some_and(|code| UNUSABLE_SENDER.contains(&code)) {

@@ -46,9 +46,8 @@ impl Limits {
     }
 
     fn for_step(self, step: Step) -> Instant {
-        let default = Duration::from_millis(DestinationConfig::default().timeout_ms);
         // No setting shortens the wait for a message's reply, because the message would then arrive twice.
-        if self.configured == default || step == Step::Message {
+        if self.configured == crate::config::TIMEOUT || step == Step::Message {
             self.deadline.min(Instant::now() + step.timeout())
         } else {
             self.for_connecting()
@@ -269,7 +268,7 @@ mod tests {
             [Step::Connection, Step::Sender, Step::Recipient, Step::Data, Step::Message]
                 .map(|step| (limits.for_step(step) - start).as_secs() / 60)
         };
-        assert_eq!(minutes(DestinationConfig::default().timeout_ms), [5, 5, 5, 2, 13]);
+        assert_eq!(minutes(10_000), [5, 5, 5, 2, 13]);
         assert_eq!(minutes(60_000), [1, 1, 1, 1, 13]);
     }
 }

@@ -187,7 +187,7 @@ fn slow_acceptance_is_awaited_unless_somebody_is_waiting() {
     let adapter = open(DestinationConfig {
         user: String::new(),
         secret: String::new(),
-        timeout_ms: 1_500,
+        timeout_ms: Some(1_500),
         ..relay(server.address.port())
     });
     adapter.deliver(&message()).unwrap();
@@ -218,7 +218,7 @@ fn objection_to_parallel_messages_fails_none_of_them() {
 
 #[test]
 fn slow_or_endless_server_postpones_the_message() {
-    let slow = open(DestinationConfig { timeout_ms: 200, ..relay(endless("220 ", "x".into())) });
+    let slow = open(DestinationConfig { timeout_ms: Some(200), ..relay(endless("220 ", "x".into())) });
     assert_fails(slow.deliver(&message()), "postponed", "timed out");
     let wordy = open(relay(endless("", "220-x\r\n".repeat(1000))));
     assert_fails(wordy.deliver(&message()), "postponed", "too large");

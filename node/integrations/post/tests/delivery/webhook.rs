@@ -1,7 +1,6 @@
 //! Webhooks against receivers that work, refuse or misbehave.
 //!
-//! A failed message is *refused* (never retried), *deferred* (retried on its own) or *postponed* (its whole destination
-//! pauses).
+//! A failed message is *deferred* (retried on its own) or *postponed* (its whole destination pauses).
 
 use std::io::{self, Read, Write};
 use std::net::TcpListener;
@@ -44,12 +43,11 @@ fn signed_webhooks_share_a_connection() {
 }
 
 #[test]
-fn status_decides_whether_to_retry() {
+fn status_decides_how_to_retry() {
     for status in [302, 307, 400, 401, 403, 404, 408, 410, 422, 423, 429, 500] {
         let port = serve(move |stream| receive(stream, &format!("{status} No\r\nlocation: /b")));
         let kind = match status {
-            400 | 422 => "refused",
-            423 => "deferred",
+            400 | 422 | 423 => "deferred",
             _ => "postponed",
         };
         let outcome = open(hook(port)).deliver(&message());
@@ -71,7 +69,7 @@ fn closed_or_slow_connection_postpones_the_message() {
     let adapter = open(hook(serve(|_| Ok(()))));
     assert_fails(adapter.deliver(&message()), "postponed", "");
     for start in ["HTTP/1.1 200 OK\r\nx: ", "HTTP/1.1 200 OK\r\n\r\n"] {
-        let adapter = open(DestinationConfig { timeout_ms: 200, ..hook(endless(start, "x".into())) });
+        let adapter = open(DestinationConfig { timeout_ms: Some(200), ..hook(endless(start, "x".into())) });
         assert_fails(adapter.deliver(&message()), "postponed", "timeout");
     }
 }

@@ -1,4 +1,5 @@
-//! Sends each webhook its feed, in order and at least once. A position is stored only after its page was sent.
+//! Sends each webhook its feed at least once, and in order except for `retries`. A position is stored only after its
+//! page was sent.
 //!
 //! Every webhook has its own task, connection and thread, so a slow receiver delays no other.
 
@@ -8,6 +9,7 @@ use std::time::Duration;
 
 use onsale_api::text::id_text;
 use onsale_cluster::types::ROOT_GROUP;
+use onsale_domain::Feature;
 use onsale_post::{DeliveryError, Endpoint, Notification};
 use onsale_proto::channel::v1::{FeedEntry, ReadFeedResponse};
 use onsale_proto::log::v1::map_change::Change;
@@ -15,6 +17,7 @@ use onsale_proto::log::v1::{PartnerWebhook, RefusedEntry, WebhookProgress};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
+use super::retries::Retries;
 use super::{READ_TIMEOUT, Webhooks, on_own_thread, progress_of};
 use crate::account::{Account, AccountError};
 
@@ -24,7 +27,6 @@ const BACKOFF_MAX: Duration = Duration::from_secs(300);
 const IDLE_SAVE_INTERVAL: Duration = Duration::from_secs(600);
 /// A new leader repeats at most one page.
 const PAGE_ENTRIES: u32 = 200;
-const FAILURES_MAX: usize = 20;
 const ANSWERED_MAX: usize = 2_000;
 /// An event's clock may be behind the one that dated a new webhook, whose first entries must not count as its past.
 const CLOCK_MARGIN_MS: u64 = 3_000;
@@ -63,11 +65,23 @@ struct Interruption {
     /// Empty if the partner need not know.
     error: String,
     retry_after: Duration,
+    /// The receiver has asked for no more messages.
+    is_gone: bool,
 }
 
 impl From<String> for Interruption {
     fn from(error: String) -> Self {
         Interruption { error, ..Default::default() }
+    }
+}
+
+impl From<DeliveryError> for Interruption {
+    fn from(error: DeliveryError) -> Self {
+        let retry_after = match &error {
+            DeliveryError::Deferred { after, .. } | DeliveryError::Later { after, .. } => after.unwrap_or_default(),
+            DeliveryError::Refused(_) => Duration::ZERO,
+        };
+        Interruption { error: error.reason(), retry_after, is_gone: error.is_gone() }
     }
 }
 
@@ -81,6 +95,7 @@ struct Sender {
     /// The connection, with the URL and secrets for which it was opened.
     endpoint: Option<((String, Vec<String>), Endpoint)>,
     backoff: Duration,
+    retries: Retries,
 }
 
 impl Sender {
@@ -92,6 +107,7 @@ impl Sender {
             answered: BTreeSet::new(),
             endpoint: None,
             backoff: Duration::ZERO,
+            retries: Retries::default(),
         }
     }
 
@@ -110,7 +126,12 @@ impl Sender {
         loop {
             self.webhook = self.latest()?;
             let is_past_margin = self.node.now_ms() > self.progress.since_ms + CLOCK_MARGIN_MS;
-            let mut result = self.read().await;
+            let retried;
+            (self, retried) = self.retry().await?;
+            let mut result = match retried {
+                Ok(()) => self.read(&self.progress.position).await,
+                Err(interruption) => Err(interruption),
+            };
             (self, result) = match result {
                 Ok(page) if !page.entries.is_empty() => {
                     let send = move || {
@@ -124,6 +145,7 @@ impl Sender {
             let has_entries = result.as_ref().is_ok_and(|page| !page.entries.is_empty());
             self.progress.is_established |=
                 self.progress.since_ms > 0 && is_past_margin && result.as_ref().is_ok_and(|page| page.caught_up);
+            let is_gone = result.as_ref().is_err_and(|it| it.is_gone);
             let resume_at = Instant::now() + self.advance(result);
             let mut stored = progress_of(&self.webhook);
             if !has_entries && saved_at.elapsed() < IDLE_SAVE_INTERVAL {
@@ -135,10 +157,51 @@ impl Sender {
                 self.node.cluster.change_map(change).await.ok()?;
                 saved_at = Instant::now();
             }
+            if is_gone {
+                // This fails if the partner has changed the webhook meanwhile, for example to another URL.
+                let revision = self.webhook.revision + 1;
+                let paused = PartnerWebhook { is_paused: true, revision, ..PartnerWebhook::clone(&self.webhook) };
+                return self.node.cluster.change_map(Change::PutWebhook(paused)).await.ok().map(drop);
+            }
             while Instant::now() < resume_at && self.is_current() {
                 sleep(POLL_INTERVAL).await;
             }
         }
+    }
+
+    /// Sends the due retries of one page.
+    async fn retry(mut self) -> Option<(Sender, Result<(), Interruption>)> {
+        let due = Vec::from_iter(self.retries.due(&self.progress, self.node.now_ms()).cloned());
+        let Some(position) = due.first().and_then(|it| it.retry_from.clone()) else {
+            return Some((self, Ok(())));
+        };
+        let page = match self.read(&position).await {
+            Ok(page) => page,
+            Err(interruption) => return Some((self, Err(interruption))),
+        };
+        let resend = move || {
+            let mut of_page = due.iter().filter(|it| it.retry_from.as_ref() == Some(&position));
+            let result = of_page.try_for_each(|it| self.resend(&it.entry_id, &page));
+            (self, result)
+        };
+        on_own_thread(resend).await
+    }
+
+    /// This blocks.
+    fn resend(&mut self, entry_id: &str, page: &ReadFeedResponse) -> Result<(), Interruption> {
+        if let Some(entry) = page.entries.iter().find(|it| it.id == entry_id) {
+            let result = self.attempt(entry);
+            return result.inspect_err(|_| self.retries.postpone(entry_id, self.node.now_ms()));
+        }
+        // Newer entries of other groups can push it to a later page. If the feed has none, a later entry has replaced it.
+        if let Some(listed) = self.progress.failures.iter_mut().find(|it| it.entry_id == entry_id) {
+            if page.unavailable_event_ids.contains(&listed.sale_id) {
+                self.retries.postpone(entry_id, self.node.now_ms());
+            } else {
+                listed.retry_from = (!page.caught_up).then(|| page.position.clone());
+            }
+        }
+        Ok(())
     }
 
     /// Returns what the webhook's key may read now.
@@ -147,9 +210,9 @@ impl Sender {
         Ok(Account::of(&caller.map_err(|error| error.to_string())?))
     }
 
-    async fn read(&self) -> Result<ReadFeedResponse, Interruption> {
+    async fn read(&self, position: &str) -> Result<ReadFeedResponse, Interruption> {
         let (account, deadline) = (self.account()?, Instant::now() + READ_TIMEOUT);
-        let page = account.read_feed(&*self.node.router, &self.progress.position, PAGE_ENTRIES, deadline).await;
+        let page = account.read_feed(&*self.node.router, position, PAGE_ENTRIES, deadline).await;
         page.map_err(|error| match error {
             AccountError::Failed(_) => Interruption::default(),
             error => error.to_string().into(),
@@ -169,7 +232,7 @@ impl Sender {
                 if is_idle { POLL_INTERVAL } else { Duration::ZERO }
             }
             Err(Interruption { error, .. }) if error.is_empty() => POLL_INTERVAL,
-            Err(Interruption { error, retry_after }) => {
+            Err(Interruption { error, retry_after, .. }) => {
                 if progress.error.is_empty() {
                     progress.failing_since_ms = self.node.now_ms();
                 }
@@ -191,23 +254,37 @@ impl Sender {
             if !is_wanted || predates(entry, &self.progress) || self.answered.contains(&entry.id) {
                 continue;
             }
-            // A page can take minutes, during which the access may end.
-            if !self.is_current() {
-                return Err(Interruption::default());
-            }
-            self.account()?;
-            let message = self.message(entry)?;
-            match self.endpoint()?.deliver(&message) {
-                Ok(()) => self.progress.delivered_at_ms = self.node.now_ms(),
-                Err(DeliveryError::Refused(error)) => self.record_failure(entry, error.to_string()),
-                Err(DeliveryError::Deferred { why, after } | DeliveryError::Later { why, after }) => {
-                    return Err(Interruption { error: why.to_string(), retry_after: after.unwrap_or_default() });
-                }
-            }
+            self.attempt(entry)?;
             self.answered.insert(entry.id.clone());
             self.backoff = Duration::ZERO;
         }
         Ok(())
+    }
+
+    /// Sends one entry, and succeeds if later ones may follow. This blocks.
+    fn attempt(&mut self, entry: &FeedEntry) -> Result<(), Interruption> {
+        // A page can take minutes, during which the access may end.
+        if !self.is_current() {
+            return Err(Interruption::default());
+        }
+        self.account()?;
+        let message = self.message(entry)?;
+        let Err(error) = self.endpoint()?.deliver(&message) else {
+            self.progress.delivered_at_ms = self.node.now_ms();
+            self.retries.accept(&mut self.progress, &entry.id);
+            return Ok(());
+        };
+        let is_own_fault = error.is_rejection() || matches!(error, DeliveryError::Refused(_));
+        let can_retry = Feature::RetriedWebhooks.is_active_at(self.node.router.log_level());
+        let refused = RefusedEntry {
+            entry_id: entry.id.clone(),
+            sale_id: entry.event_id,
+            order_id: entry.order.as_ref().map(|it| it.order_id.clone()).unwrap_or_default(),
+            at_ms: self.node.now_ms(),
+            error: error.reason(),
+            retry_from: can_retry.then(|| self.progress.position.clone()),
+        };
+        if is_own_fault && self.retries.reject(&mut self.progress, refused) { Ok(()) } else { Err(error.into()) }
     }
 
     fn endpoint(&mut self) -> Result<&Endpoint, String> {
@@ -224,7 +301,9 @@ impl Sender {
 
     fn message(&self, entry: &FeedEntry) -> Result<Notification, String> {
         let mut data = (self.node.to_json)(entry).ok_or("internal error: cannot encode an entry")?;
-        data["redeliver_from"] = self.progress.position.as_str().into();
+        let listed = self.progress.failures.iter().find(|it| it.entry_id == entry.id);
+        let position = listed.and_then(|it| it.retry_from.as_ref()).unwrap_or(&self.progress.position);
+        data["redeliver_from"] = position.as_str().into();
         let kind = entry.kind().as_str_name().trim_start_matches("FEED_ENTRY_KIND_");
         let order_id = entry.order.as_ref().and_then(|it| it.order_id.first_chunk());
         Ok(Notification {
@@ -236,27 +315,6 @@ impl Sender {
             data,
             ..Notification::default()
         })
-    }
-
-    fn record_failure(&mut self, entry: &FeedEntry, error: String) {
-        let progress = &mut self.progress;
-        if progress.failures.iter().any(|it| it.entry_id == entry.id) {
-            return;
-        }
-        if progress.failure_count == 0 {
-            progress.first_failure_position.clone_from(&progress.position);
-        }
-        progress.failure_count += 1;
-        progress.failures.truncate(FAILURES_MAX - 1);
-        let failure = RefusedEntry {
-            entry_id: entry.id.clone(),
-            sale_id: entry.event_id,
-            order_id: entry.order.as_ref().map(|it| it.order_id.clone()).unwrap_or_default(),
-            at_ms: self.node.now_ms(),
-            error,
-            retry_from: None,
-        };
-        progress.failures.insert(0, failure);
     }
 }
 

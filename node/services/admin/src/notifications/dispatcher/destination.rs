@@ -114,6 +114,7 @@ impl Destination {
             Err(mut error) => {
                 self.metrics.count_attempt(self.config.carries, Some(&error));
                 self.record_error(event_id, error.reason());
+                self.disable_if_gone(&error);
                 make_storable(error.cause_mut(), is_webhook(&self.config));
                 (Outcome::Undelivered(error), None, None)
             }
@@ -241,6 +242,7 @@ impl Destination {
         }
         self.metrics.count_attempt(self.config.carries, result.as_ref().err());
         if let Err(error) = &result {
+            self.disable_if_gone(error);
             // Such a message may contain a sign-in link, which the response could quote. It has no event, hence ID 0.
             let mut cause = error.cause().clone();
             let text = cause.text_mut();
@@ -287,9 +289,21 @@ impl Destination {
         lock(&self.last_error).clone()
     }
 
+    fn disable_if_gone(&self, error: &DeliveryError) {
+        if error.is_gone() {
+            self.breaker.disable();
+        }
+    }
+
     /// Records an open circuit breaker as the last error, unless a failure opened it.
     pub(crate) fn record_open_breaker(&self) {
-        if self.breaker.failures() == 0 {
+        if self.breaker.is_disabled() {
+            let name = &self.config.name;
+            *lock(&self.last_error) = format!(
+                "the receiver answered HTTP 410, which disables the webhook. Run `onsale ctl breakers close \
+                 post:{name}` to send again"
+            );
+        } else if self.breaker.failures() == 0 {
             *lock(&self.last_error) = "an operator has opened its circuit breaker".into();
         }
     }

@@ -21,12 +21,14 @@ const RETRY_MS_MIN: u64 = 2_000;
 const BACKOFF_MS_MAX: u64 = 300_000;
 /// A recipient that is deferred this often, which takes about a day, has failed.
 const ATTEMPTS_MAX: u32 = 300;
+/// A webhook that its receiver rejects this often, which takes three days, has failed.
+const REJECTIONS_MAX: u32 = 872;
 const PROBES_MAX: u32 = 4;
 
 /// How readily a message may overtake an earlier one of another order.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Reordering {
-    /// The receiver needs strict order.
+    /// The receiver needs strict order. Only a message that it rejects is overtaken.
     Never,
     /// Only after repeated failures, because the receiver may rely on `previous`.
     LastResort,
@@ -288,11 +290,11 @@ impl Queue {
 
     /// Handles a failure that may be the message's or the destination's.
     fn finish_ambiguous(&mut self, job: Job, error: DeliveryError, now_ms: u64) -> Option<bool> {
-        let reason = error.reason();
+        let (reason, is_rejection) = (error.reason(), error.is_rejection());
         let (after, blames_message) = match error {
             DeliveryError::Refused(_) => (None, true),
             DeliveryError::Deferred { after, .. } => (after, true),
-            DeliveryError::Later { after, .. } => (after, reason.starts_with("HTTP 500")),
+            DeliveryError::Later { after, .. } => (after, error.http_status() == Some(500)),
         };
         let retry_at_ms = after.map_or(0, |after| now_ms + after.as_millis() as u64);
         self.quiet_until_ms = self.quiet_until_ms.max(retry_at_ms);
@@ -310,6 +312,8 @@ impl Queue {
             // An outage must not use up the message's own attempts.
             if can_expire {
                 item.message.attempts = item.message.attempts.min(ATTEMPTS_MAX / 2);
+            } else if is_rejection && item.message.attempts >= REJECTIONS_MAX {
+                item.end(State::Failed);
             }
             return None;
         }
@@ -324,9 +328,10 @@ impl Queue {
         // broken, or after repeated failures, and never if it has asked for a delay.
         outage.probes = match self.reordering {
             Reordering::Free => PROBES_MAX,
+            Reordering::Never if !is_rejection => 0,
+            _ if after.is_some() => 0,
+            _ if is_out_of_order || blames_message && failures >= 3 => PROBES_MAX,
             Reordering::Never => 0,
-            Reordering::LastResort if after.is_some() => 0,
-            Reordering::LastResort if is_out_of_order || blames_message && failures >= 3 => PROBES_MAX,
             // Without evidence against the message, allow a single probe per pause, from the sixth failure on.
             Reordering::LastResort => u32::from(failures >= 6),
         };

@@ -117,6 +117,7 @@ impl Turn {
         let result = sending.map_err(unavailable)?.await.map_err(unavailable)?;
         destination.metrics.count("mailing", result.as_ref().err());
         result.map_err(|mut error| {
+            destination.disable_if_gone(&error);
             let text = error.cause_mut().text_mut();
             *text = without_addresses(&to.redact(text));
             make_storable(error.cause_mut(), is_webhook(&destination.config));

@@ -96,6 +96,32 @@ fn unavailable() -> DeliveryError {
     DeliveryError::Later { why: "down".into(), after: None }
 }
 
+fn rejected() -> DeliveryError {
+    DeliveryError::Deferred { why: Cause::Http { status: 400, text: "HTTP 400".into() }, after: None }
+}
+
+#[test]
+fn receiver_with_a_wrong_secret_loses_no_webhook() {
+    for reordering in [Reordering::Never, Reordering::LastResort] {
+        let mut sim = Simulation::new(reordering, 1, 0..9);
+        sim.advance(10 * MINUTE_MS, |_| Some(rejected()));
+        sim.advance(6 * MINUTE_MS, |_| None);
+        assert_eq!(sim.sequences(), Vec::from_iter(1..=9));
+    }
+}
+
+#[test]
+fn rejected_webhook_is_overtaken_and_fails_after_three_days() {
+    let mut sim = Simulation::new(Reordering::Never, 1, [1, 2]);
+    sim.advance(5_000, |sequence| (sequence == 1).then(rejected));
+    assert_eq!(sim.sequences(), [2]);
+    while sim.position.failed.is_empty() && sim.now_ms < 100 * 60 * MINUTE_MS {
+        sim.now_ms += BACKOFF_MS_MAX - 500;
+        sim.advance(500, |_| Some(rejected()));
+    }
+    assert_eq!(sim.now_ms / (60 * MINUTE_MS), 72);
+}
+
 #[test]
 fn parallel_connections_keep_the_order_within_each_order() {
     // 16 connections, and 100 orders with three messages each.
