@@ -6,8 +6,9 @@ use serde_json::{Value, json};
 use crate::admin::client::{ApiCall, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, id, id_text, now_ms, rfc3339};
 
-/// Returns the request for a campaign that is sent tomorrow.
-pub fn campaign() -> Value {
+/// Gives the organiser a postal address, and returns the request for a campaign that is sent tomorrow.
+pub fn campaign(node: &TestNode) -> Value {
+    node.put("/v1/profile?organiser=Opera", r#"{"address": "Street 1"}"#);
     json!({
         "audience": { "organiser": OPERA, "subscribers": true },
         "texts": [{ "subject": "New season", "body": "Hello {name}" }],
@@ -16,7 +17,7 @@ pub fn campaign() -> Value {
 }
 
 pub fn schedule(node: &TestNode) -> String {
-    node.post("/v1/mailings", &campaign().to_string())["mailing_id"].as_str().unwrap().into()
+    node.post("/v1/mailings", &campaign(node).to_string())["mailing_id"].as_str().unwrap().into()
 }
 
 #[test]

@@ -50,6 +50,7 @@ test("a manager writes to tonight's buyers, turns the reminder on, and stops a s
   assert.equal((await rig.node.call("GET", `/v1/events/${id}/terms`)).policy.values.event_reminder, undefined);
 
   const day = `${new Date().getFullYear() + 1}-07-01`;
+  await rig.node.call("PUT", "/v1/profile?organiser=Opera", { address: "Street 1" });
   await go(page, "#/messages/new");
   await page.getByLabel("Subject").fill("New season");
   await page.locator("textarea").fill("Book now.");

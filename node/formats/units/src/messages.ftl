@@ -676,6 +676,7 @@ console-detail-referrals-code = this code cannot be part of a link. Use letters,
 console-detail-referrals-commission = a commission needs both a partner and a percentage. Enter both, or neither
 console-detail-mailing-placeholder = { $field }, line { $line }: { $name } is not a placeholder. Use one of { $known }, or double a brace to show it
 console-detail-mailing-no_server = no mail server is set up, so nothing can be sent. Add one under Settings, then Mail server
+console-detail-mailing-no_address = a campaign must show your postal address. Add it to your profile under Settings
 console-detail-mailing-nobody = nobody would get this message. Choose other recipients, and check that the event sends emails
 console-detail-mailing-time = send_at: must be a date and time within the next two years. Leave it empty to send now
 console-detail-mailing-incomplete = each text needs a subject of one line and at most 200 characters, and a body

@@ -164,6 +164,11 @@ impl DeliveryError {
         self.http_status() == Some(410)
     }
 
+    /// Returns whether the recipient's address was refused for good, so that any other email to it would fail too.
+    pub fn is_hard_bounce(&self) -> bool {
+        matches!(self, Self::Refused(Cause::Smtp(failure)) if failure.denies_mailbox())
+    }
+
     /// Returns whether an email was sent without an answer, so that it may well arrive.
     pub fn is_unconfirmed(&self) -> bool {
         self.smtp_failure().is_some_and(SmtpFailure::is_unconfirmed)

@@ -71,14 +71,15 @@ pub(crate) async fn confirm(
     let organiser = opt_in.organiser.as_str();
     let read = || customers.consents(organiser, vec![opt_in.key], Reach::Never);
     let (mut records, mut state) = (read().await.map_err(unavailable)?, pb::ConsentState::Ended);
-    let is_open = !records.consents.iter().any(|it| it.consent.is_active() || it.consent.cancels(opt_in.source));
+    let is_open =
+        !records.consents.iter().any(|it| it.consent.covers(opt_in.source) || it.consent.cancels(opt_in.source));
     if is_open && message.dry_run {
         state = pb::ConsentState::Unconfirmed;
     } else if is_open {
         Box::pin(customers.confirm(&master, &opt_in)).await.map_err(unavailable)?;
         records = read().await.map_err(unavailable)?;
     }
-    let consent = match records.active().next() {
+    let consent = match records.active().find(|it| it.consent.covers(opt_in.source)) {
         Some(record) => active(&call, &master, organiser, record),
         None => pb::Consent {
             wording: opt_in.person.opt_in.as_ref().map(|it| it.wording.clone()).unwrap_or_default(),

@@ -9,22 +9,24 @@ import { browserZone, t, timeElement } from "./text.js";
 
 /** @param {Api["ConsentRecord"]} consent */
 function consentRecord(consent) {
-  const { email, wording, language, shop, event_id, order_id, withdrawn_at } = consent;
+  const { email, wording, language, shop, event_id, order_id, withdrawn_at, suppressed_at } = consent;
   /** @type {[string, Child][]} */
   const facts = [
     [t("consent.requested"), timeElement(consent.requested_at, browserZone)],
     [t("consent.confirmed"), timeElement(consent.confirmed_at, browserZone)],
   ];
+  if (suppressed_at) facts.push([t("consent.refused"), timeElement(suppressed_at, browserZone)]);
   if (withdrawn_at) {
     facts.push([
       t(consent.withdrawn_by_staff ? "consent.by_staff" : "consent.by_customer"),
       timeElement(withdrawn_at, browserZone),
     ]);
   }
+  const active = suppressed_at ? badge(t("consent.suppressed"), "warn") : badge(t("consent.active"), "good");
   return h(
     "div",
     { class: "stack" },
-    h("p", {}, withdrawn_at ? badge(t("consent.withdrawn")) : badge(t("consent.active"), "good"), " ", email),
+    h("p", {}, withdrawn_at ? badge(t("consent.withdrawn")) : active, " ", email),
     h("p", {}, h("q", { lang: language }, wording)),
     table(t("consent.title"), [t("column.state"), t("customer.at")], facts),
     mutedText(

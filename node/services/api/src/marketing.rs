@@ -103,6 +103,8 @@ pub struct ConsentRecord {
     pub confirmed_at: String,
     pub withdrawn_at: Option<String>,
     pub withdrawn_by_staff: bool,
+    /// When a mail server refused the address for good. It has got no campaigns since.
+    pub suppressed_at: Option<String>,
 }
 
 /// Reads a typed name as a tag without rules.

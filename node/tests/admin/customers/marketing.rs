@@ -55,6 +55,34 @@ fn consent_and_tags_follow_their_customer() {
     rules_follow_a_renamed_product(&node);
 }
 
+#[test]
+fn campaign_needs_a_postal_address_and_skips_a_refused_one() {
+    let mut node = TestNode::start();
+    let event = open_event(&node, OPERA);
+    let (order, token) = opt_in(&node, event, "gone@buyer.example");
+    confirm(&node, &token, false);
+    let (_, token) = opt_in(&node, event, "ada@buyer.example");
+    confirm(&node, &token, false);
+    let smtp = onsale_mocks::smtp::Smtp::start();
+    node.put("/v1/mail-server?organiser=Opera", &smtp.settings().to_string());
+    let (_, key) = node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
+    let mut campaign = json!({ "audience": { "subscribers": true }, "texts": [{ "subject": "News", "body": "Hi" }] });
+    assert!(node.call_as(&key, "POST", "/v1/mailings", &campaign.to_string()).text().contains("postal address"));
+
+    campaign = crate::admin::mailings::campaign(&node);
+    campaign["send_at"].take();
+    for failed in [1, 0] {
+        node.post("/v1/mailings", &campaign.to_string());
+        let sent = until("the campaign is sent", || {
+            Some(node.get("/v1/mailings?organiser=Opera")["mailings"][0].take()).filter(|it| it["state"] == "sent")
+        });
+        assert_eq!((&sent["sent"], &sent["failed"]), (&json!(1), &json!(failed)));
+    }
+    assert!(!node.call("GET", "/v1/subscribers/export?organiser=Opera", "").text().contains("gone@"));
+    let timeline = node.get(&format!("/v1/events/{event}/orders/{}/timeline", id_text(&order)));
+    assert_eq!(timeline["is_address_suppressed"], true);
+}
+
 fn rules_follow_a_renamed_product(node: &TestNode) {
     let plan = |name: &str| crate::admin::revision::sketch(&[format!("name = '{name}'; places = 5").as_str()]);
     let event = node.post("/v1/events?name=Fair&organiser=Fair", &plan("Pit").to_string())["event_id"].take();

@@ -407,9 +407,9 @@ impl Route {
             (_, "/v1/customers/{customer_id}/correct-email") => {
                 json!({ "email": format!("new{}@buyer.example", unique_number()) })
             }
-            (_, "/v1/mailings" | "/v1/mailings/preview") => crate::admin::mailings::campaign(),
+            (_, "/v1/mailings" | "/v1/mailings/preview") => crate::admin::mailings::campaign(node),
             (_, "/v1/mailings/test") => {
-                json!({ "mailing": crate::admin::mailings::campaign(), "to": "box@opera.example" })
+                json!({ "mailing": crate::admin::mailings::campaign(node), "to": "box@opera.example" })
             }
             (_, "/season/holds") => return crate::admin::seasons::CART.into(),
             (_, "/season/orders") => json!({}),

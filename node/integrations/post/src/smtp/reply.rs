@@ -104,6 +104,12 @@ impl Failure {
             || SENDER_STATUSES.contains(&self.status.as_str())
     }
 
+    /// Returns whether the mailbox is unknown or disabled. A full one, or a refusal of the sender's mail, may pass.
+    pub(crate) fn denies_mailbox(&self) -> bool {
+        let is_unspecific = self.status.is_empty() && matches!(self.code, Some(550 | 551 | 553));
+        self.blames_address() || self.step == Step::Recipient && (self.status == "2.1" || is_unspecific)
+    }
+
     pub(super) fn blames_address(&self) -> bool {
         self.step == Step::Recipient && ADDRESS_STATUSES.contains(&self.status.as_str())
     }
@@ -141,6 +147,15 @@ mod tests {
         assert!(redacted(Failure::timeout(Step::Message)).is_unconfirmed());
         let quota = redacted(Failure::reply(Step::Recipient, 550, "5.4.5 quota"));
         assert!(quota.smtp_failure().is_some_and(|it| it.is_permanent() && it.concerns_sender()));
+    }
+
+    #[test]
+    fn only_an_unknown_or_disabled_mailbox_is_a_hard_bounce() {
+        let bounces = ["5.1.1 no", "5.2.1 no", "no", "5.2.2 full", "5.7.1 spam"]
+            .map(|text| DeliveryError::Refused(Cause::Smtp(Failure::reply(Step::Recipient, 550, text))));
+        assert_eq!(bounces.map(|it| it.is_hard_bounce()), [true, true, true, false, false]);
+        let why = Cause::Smtp(Failure::reply(Step::Recipient, 550, "5.1.1 no"));
+        assert!(!DeliveryError::Deferred { why, after: None }.is_hard_bounce());
     }
 
     #[test]

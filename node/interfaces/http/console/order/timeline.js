@@ -4,7 +4,7 @@
 
 import { get } from "../api.js";
 import { problemBox } from "../ask.js";
-import { badge, panel } from "../components.js";
+import { badge, callout, panel } from "../components.js";
 import { h, link, refill } from "../dom.js";
 import { reasonButton } from "../refund.js";
 import { money, seatName, t, timeElement, word } from "../text.js";
@@ -93,9 +93,11 @@ export async function timeline(view, seller) {
   const { signal, zone } = view.page;
   const list = h("ol", { class: "timeline" });
   let endsInExchange = false;
+  let isSuppressed = false;
   /** @param {number} pauseMs */
   async function load(pauseMs) {
-    const { steps } = await get(`${view.path}/timeline`, signal);
+    const { steps, is_address_suppressed } = await get(`${view.path}/timeline`, signal);
+    isSuppressed = is_address_suppressed;
     endsInExchange = Boolean(steps.findLast(({ kind }) => kind === "reversal")?.exchange);
     refill(list, steps, () =>
       steps.map((step) =>
@@ -118,5 +120,6 @@ export async function timeline(view, seller) {
     () => null,
     (error) => problemBox(error, view.page.reload),
   );
-  return { element: panel({ title: t("timeline.title"), icon: "clock" }, problem ?? list), endsInExchange };
+  const warning = isSuppressed ? callout("warn", t("consent.suppressed.hint")) : null;
+  return { element: panel({ title: t("timeline.title"), icon: "clock" }, warning, problem ?? list), endsInExchange };
 }

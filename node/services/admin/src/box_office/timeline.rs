@@ -4,6 +4,9 @@
 //! has its messages and the buyer's actions, and the audit log names the staff. Records of the same command are matched
 //! by their timestamp.
 
+use std::sync::Arc;
+use std::time::Duration;
+
 use onsale_api::operation::Answer;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
@@ -13,9 +16,12 @@ use onsale_domain::after_sale::{CodeChange, OutboxEntry, OutboxTopic};
 use onsale_domain::audit_log::AuditLog;
 use onsale_domain::command::CommandKind;
 use onsale_domain::ids::OrderId;
+use onsale_domain::organiser::customers::consents::{GetConsents, Reach};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::till::Purpose;
 use onsale_domain::{Sale, TicketNumber};
+use onsale_engine::customers::address_key;
+use onsale_engine::routing::Router as _;
 use onsale_proto::log::v1::Byline;
 use onsale_tickets::TicketId;
 use prost::Message as _;
@@ -30,11 +36,14 @@ use crate::{Admin, blocking};
 const ENTRIES_MAX: usize = 100;
 /// The most scans that are listed for one ticket.
 const SCANS_MAX: usize = 20;
+const ORGANISER_TIMEOUT: Duration = Duration::from_secs(1);
 
 #[derive(Serialize, JsonSchema)]
 pub struct Timeline {
     /// Oldest first. They include the messages about the last 100 changes, and each ticket's last 20 scans.
     steps: Vec<Step>,
+    /// Whether the buyer gets no more campaigns, because a mail server has refused their address for good.
+    is_address_suppressed: bool,
 }
 
 #[derive(Default, Serialize, JsonSchema)]
@@ -131,7 +140,19 @@ pub async fn read(admin: &Admin, event_id: u64, order: OrderId) -> Answer<Timeli
     for step in steps.iter_mut().filter(|step| !step.by.is_empty()) {
         step.by = clerk_name(admin, &step.by);
     }
-    Ok(Timeline { steps })
+    // The order must open even while its organiser is unavailable.
+    let suppressed = tokio::time::timeout(ORGANISER_TIMEOUT, Box::pin(is_suppressed(admin, event_id, order))).await;
+    Ok(Timeline { steps, is_address_suppressed: suppressed == Ok(Some(true)) })
+}
+
+async fn is_suppressed(admin: &Admin, event_id: u64, order: OrderId) -> Option<bool> {
+    let read = admin.query(event_id, move |sale, _| sale.contact_entry(order).map(|it| Arc::clone(&it.envelope)));
+    let contact = read.await.ok()??;
+    let address = admin.decryptor(event_id).decrypt(Some(&contact)).ok()?.mail;
+    let (organiser, master) = (admin.event_entry(event_id).ok()?.organiser, admin.router().master_file().open().ok()?);
+    let query = GetConsents { keys: vec![address_key(&master, &organiser, &address)?], reach: Reach::Never };
+    let (consents, _) = admin.query_organiser(&organiser, &query).await.ok()?;
+    Some(consents.iter().any(|it| it.consent.is_active() && !it.consent.gets_campaigns()))
 }
 
 impl Step {

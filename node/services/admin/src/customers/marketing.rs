@@ -55,11 +55,11 @@ impl Admin {
         Ok((page?, next))
     }
 
-    /// Returns `None` once a withdrawal or an erasure has been acknowledged.
+    /// Returns `None` once a withdrawal, a suppression or an erasure has been acknowledged.
     pub(crate) async fn subscriber(&self, organiser: &str, key: Key) -> Answer<Option<Subscriber>> {
         let client = self.customer_client()?;
         let records = client.consents(organiser, vec![key], Reach::Never).await.map_err(unavailable)?;
-        let found = records.active().next().map(|it| self.as_subscriber(organiser, it));
+        let found = records.active().find(|it| it.consent.gets_campaigns()).map(|it| self.as_subscriber(organiser, it));
         Ok(found.transpose()?)
     }
 
@@ -195,5 +195,6 @@ fn view(record: &Record) -> ConsentRecord {
         confirmed_at: time_text(consent.confirmed_ms),
         withdrawn_at: consent.withdrawn_ms.map(time_text),
         withdrawn_by_staff: consent.is_withdrawn_by_staff,
+        suppressed_at: consent.suppressed_ms.map(time_text),
     }
 }

@@ -63,6 +63,7 @@ impl Admin {
     pub async fn preview_mailing(&self, caller: &Operator, request: NewMailing) -> Answer<MailingPreview> {
         let (organiser, content) = draft::check(self, caller, request, 0).await?;
         draft::check_time(&content, self.now_ms())?;
+        draft::check_sender(self, &organiser, &content)?;
         let (recipients, sample) = Recipients::new(self, &organiser, &content).count().await?;
         let (mut composer, mut emails) = (Composer::new(self, &organiser, &content).await?, Vec::new());
         for text in &content.texts {
@@ -119,6 +120,7 @@ impl Admin {
         // A retry must succeed even if the time has passed, or the recipients have gone.
         if self.query_organiser(&organiser, &GetMailing { id: key.0 }).await?.is_none() {
             draft::check_time(&content, self.now_ms())?;
+            draft::check_sender(self, &organiser, &content)?;
             let (count, _) = Recipients::new(self, &organiser, &content).count().await?;
             if count == 0 && content.send_at_ms == 0 {
                 return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.nobody")).into());

@@ -12,6 +12,7 @@ use futures::future::BoxFuture;
 use onsale_actors::codec::answer::Answer;
 use onsale_api::privacy::Person;
 use onsale_api::text::time_text;
+use onsale_domain::Feature;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::organiser::customers::consents::{Consent, GetConsents, Reach, SealedConsent, Source};
@@ -64,6 +65,7 @@ impl Record {
         texts.push(("organiser".to_owned(), organiser.to_owned()));
         texts.push(("confirmed_at".to_owned(), time_text(self.consent.confirmed_ms)));
         texts.extend(self.consent.withdrawn_ms.map(|at_ms| ("withdrawn_at".to_owned(), time_text(at_ms))));
+        texts.extend(self.consent.suppressed_ms.map(|at_ms| ("suppressed_at".to_owned(), time_text(at_ms))));
         texts
     }
 }
@@ -175,6 +177,16 @@ impl Customers {
         envelope.tags = Tags::default();
         let (source, envelope) = (Box::new(source), Arc::new(envelope));
         self.submit(actor, Service::ConfirmConsent { key, source, envelope }).await.map(drop)
+    }
+
+    /// Ends the campaigns to addresses that were refused for good. If this fails, their next refusal records it.
+    pub async fn suppress(&self, organiser: &str, keys: Vec<Key>) {
+        if !keys.is_empty()
+            && Feature::SuppressedAddresses.is_active_at(self.router.log_level())
+            && self.run(organiser, Service::SuppressAddresses { keys }).await.is_err()
+        {
+            tracing::warn!(organiser, "cannot record that a mail server has refused an address for good");
+        }
     }
 
     /// Records that consents are about to be shown unmasked.

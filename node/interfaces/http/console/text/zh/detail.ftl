@@ -592,6 +592,7 @@ console-detail-referrals-code = 此推荐码不能用于链接。请使用字母
 console-detail-referrals-commission = 佣金需要同时指定合作方和比例。请两项都填，或都不填
 console-detail-mailing-placeholder = { $field } 第 { $line } 行：{ $name } 不是占位符。请使用 { $known } 之一；如需显示花括号，请连写两个
 console-detail-mailing-no_server = 尚未设置邮件服务器，无法发送。请在“设置”的“邮件服务器”中添加
+console-detail-mailing-no_address = 营销邮件必须注明您的邮寄地址。请在设置的主办方资料中填写
 console-detail-mailing-nobody = 没有人会收到这条消息。请选择其他收件人，并确认该活动已开启邮件发送
 console-detail-mailing-time = 发送时间必须在未来两年之内。留空则立即发送
 console-detail-mailing-incomplete = 每种语言都需要正文和一行不超过 200 个字符的主题

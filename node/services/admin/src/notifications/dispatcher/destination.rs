@@ -155,6 +155,7 @@ impl Destination {
         if kind == PayloadKind::Email && !is_webhook(&self.config) {
             billed = invoices::find(&event.router, event.sale.id(), &draft).await;
         }
+        let (router, event_id) = (Arc::clone(&event.router), event.sale.id());
         let send = move || {
             if let Some(billed) = billed
                 && let Ok(context) = event.context.as_ref()
@@ -162,11 +163,16 @@ impl Destination {
                 sections.extend(billed.iter().map(|it| invoices::attach(&context.resources, it)));
             }
             let _connection = connection;
-            self.send(&event, draft, sections, job.previous, rendering, claim)
+            let result = self.send(&event, &mut draft, sections, job.previous, rendering, claim);
+            (result, std::mem::take(&mut draft.to.mail))
         };
         let sending = threads::spawn(niceness, send).map_err(unavailable)?;
         let panicked = |_| DeliveryError::Refused("the message could not be rendered; see the node's log".into());
-        sending.await.map_err(panicked)?
+        let (result, address) = sending.await.map_err(panicked)?;
+        if result.as_ref().is_err_and(DeliveryError::is_hard_bounce) {
+            super::opt_in::suppress(&router, event_id, &address).await;
+        }
+        result
     }
 
     /// Returns the other orders that a basket's confirmation includes.
@@ -184,7 +190,7 @@ impl Destination {
     fn send(
         &self,
         event: &EventState,
-        mut draft: Draft,
+        draft: &mut Draft,
         mut sections: Vec<EmailSection>,
         previous: u32,
         rendering: Option<Arc<()>>,
@@ -201,7 +207,7 @@ impl Destination {
             basket::describe(notice, basket, &event.router, format_for(&self.config));
         }
         if let (Some(notice), PayloadKind::Email) = (&message.notice, self.config.carries) {
-            sections.extend(super::opt_in::section(&event.router, event.sale.id(), &draft, notice));
+            sections.extend(super::opt_in::section(&event.router, event.sale.id(), draft, notice));
         }
         let ready = || claim.wait().then_some(()).ok_or_else(|| unavailable("the delivery was interrupted"));
         let result = self.adapter.deliver_when(&message, &sections, &ready);

@@ -1,10 +1,11 @@
 //! Asks a buyer who has ticked the box for marketing to confirm it, in the email with their tickets.
 //!
-//! The request is added only on delivery, so staff cannot reach its link through a preview.
+//! The request is added only on delivery, so staff cannot reach its link through a preview. An address that
+//! refuses such an email for good gets no more campaigns.
 
 use onsale_domain::ids::SaleId;
-use onsale_engine::customers::address_key;
 use onsale_engine::customers::marketing::{confirmation_token, origin_of};
+use onsale_engine::customers::{Customers, address_key};
 use onsale_engine::routing::{ClusterRouter, Router as _};
 use onsale_post::{EmailSection, Notice};
 
@@ -21,4 +22,13 @@ pub fn section(router: &ClusterRouter, event: SaleId, draft: &Draft, notice: &No
     let tag = notice.details.languages.find(&notice.language).tag();
     let link = format!("{}/subscribe/{token}?lang={tag}", origin_of(url));
     Some(notice.opt_in_section(&opt_in.wording, &link))
+}
+
+pub async fn suppress(router: &ClusterRouter, event: SaleId, address: &str) {
+    if let Some(organiser) = router.event(event).map(|it| it.organiser)
+        && let Some(key) = router.master_file().open().ok().and_then(|it| address_key(&it, &organiser, address))
+        && let Some(customers) = Customers::of(router)
+    {
+        customers.suppress(&organiser, vec![key]).await;
+    }
 }

@@ -2,10 +2,11 @@
 
 use onsale_api::mailings::{MailingAudience, MailingText, NewMailing};
 use onsale_api::operation::{Answer, Operator};
-use onsale_api::problem::Problem;
+use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_domain::ids::SaleId;
 use onsale_domain::organiser::mailings::{Audience, Content, Filter, TEXT_BYTES_MAX, Text};
+use onsale_engine::profile::Profile;
 
 use super::template::{self, NAMES};
 use crate::Admin;
@@ -29,6 +30,15 @@ pub async fn check(admin: &Admin, caller: &Operator, request: NewMailing, id: u1
     };
     let audience = audience(admin, &organiser, &wanted, &zone).await?;
     Ok((organiser, Content { id, audience, texts, send_at_ms, expected: 0 }))
+}
+
+/// Advertising must name the sender's postal address, by law in the United States and elsewhere.
+pub(crate) fn check_sender(admin: &Admin, organiser: &str, content: &Content) -> Result<(), Problem> {
+    let is_campaign = matches!(content.audience, Audience::Subscribers { .. });
+    if is_campaign && Profile::listed(&admin.map(), organiser).address.trim().is_empty() {
+        return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.no_address")));
+    }
+    Ok(())
 }
 
 pub(crate) fn check_time(content: &Content, now_ms: u64) -> Result<(), Problem> {

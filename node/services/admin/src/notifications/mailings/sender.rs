@@ -21,8 +21,8 @@ use tokio::task::{JoinHandle, JoinSet};
 use tokio::time::{Instant, sleep, timeout, timeout_at};
 
 use super::compose::Composer;
-use super::led_replica;
 use super::recipients::Recipients;
+use super::{draft, led_replica};
 use crate::Admin;
 use crate::notifications::dispatcher::storable;
 
@@ -93,6 +93,8 @@ struct Window {
     attempts: JoinSet<(Key, Result<(), DeliveryError>)>,
     /// Set if the mail server or the recipients are unavailable, to the delay that was asked for.
     outage: Option<Duration>,
+    /// The recipients whose addresses were refused for good.
+    bounced: Vec<Key>,
 }
 
 impl Sender {
@@ -117,6 +119,9 @@ impl Sender {
                 };
                 window.settle(key, result);
             }
+            if let Ok(customers) = self.admin.customer_client() {
+                customers.suppress(&self.organiser, std::mem::take(&mut window.bounced)).await;
+            }
             if window.has_changes() {
                 next = window.progress.next;
                 if !self.record(&window.mailing.content, window.progress).await {
@@ -135,11 +140,20 @@ impl Sender {
         led_replica(&self.admin, self.actor)?.read_barrier().await.ok()?;
         let (due, now_ms) = due_mailings(&self.admin, self.actor).await?;
         let mailing = due.into_iter().find(|it| it.content.id == id && it.step == step)?;
-        Some(Window { progress: mailing.progress(), mailing, now_ms, attempts: JoinSet::new(), outage: None })
+        Some(Window {
+            progress: mailing.progress(),
+            mailing,
+            now_ms,
+            attempts: JoinSet::new(),
+            outage: None,
+            bounced: Vec::new(),
+        })
     }
 
     async fn start_emails(&mut self, window: &mut Window) -> Answer<()> {
         let content = Arc::clone(&window.mailing.content);
+        // The address may have been removed since the campaign was scheduled.
+        draft::check_sender(&self.admin, &self.organiser, &content)?;
         let recipients = Recipients::new(&self.admin, &self.organiser, &content);
         // From this record on, the organiser notes the keys that a listing may lack.
         if window.mailing.next == Some(0) {
@@ -247,6 +261,7 @@ impl Sender {
 impl Window {
     fn settle(&mut self, key: Key, result: Result<(), DeliveryError>) {
         let attempts = self.mailing.retries.get(&key).map_or(1, |it| it.attempts.saturating_add(1));
+        self.bounced.extend(result.as_ref().is_err_and(DeliveryError::is_hard_bounce).then_some(key));
         match result {
             Ok(()) => self.progress.sent += 1,
             // A slow server has the whole email, and each retry would deliver it again.
