@@ -3,7 +3,7 @@
 
 mod settings;
 
-use std::sync::Arc;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
@@ -169,6 +169,7 @@ impl Running {
         settings.cluster.migrates = migration.as_ref().is_some_and(|it| !it.is_finished());
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
+        let started = restrict_copies();
         let Engine {
             sales,
             router,
@@ -184,6 +185,7 @@ impl Running {
             going_down: close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
+        started.get_or_init(|| cluster.clone());
 
         // From here on, use the cluster's clock. Start tracing and backups.
         let wall = Arc::clone(cluster.clock());
@@ -305,6 +307,14 @@ impl Running {
             shop,
         })
     }
+}
+
+/// Holds back calls to the outside until the returned cell has the cluster, and refuses them if that is a test copy.
+fn restrict_copies() -> Arc<OnceLock<Cluster>> {
+    let started = Arc::new(OnceLock::<Cluster>::new());
+    let cluster = Arc::clone(&started);
+    onsale_outbound::copy::follow(move || cluster.get().map(|it| it.map().is_copy()));
+    started
 }
 
 fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {

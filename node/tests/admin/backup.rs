@@ -6,6 +6,7 @@
 mod bucket;
 mod conflicts;
 mod console;
+mod copy;
 mod disaster;
 mod exchanges;
 mod feed;

@@ -1,15 +1,17 @@
 //! Builds every blocking HTTP client. A caller names its [`Destination`], and one table decides how that destination
 //! may be reached. Forwarding between nodes and backups to S3 use asynchronous clients and do not pass through here.
 
+pub mod copy;
+
 use std::time::Duration;
 
 use ureq::config::Config;
-use ureq::http::{Request, Uri};
+use ureq::http::{Request, Response, Uri};
 use ureq::middleware::{Middleware, MiddlewareNext};
 use ureq::tls::TlsConfig;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
-use ureq::{Agent, Proxy, SendBody};
+use ureq::{Agent, Body, Proxy, SendBody};
 
 /// The kind of service that a client calls.
 #[derive(Debug)]
@@ -19,6 +21,8 @@ pub enum Destination {
     PaymentProvider,
     /// A payment provider whose address an organiser has entered, with the same guard.
     OrganiserAccount(Box<dyn Resolver>),
+    /// An OpenID Connect provider whose address an organiser has entered, with the same guard.
+    OrganiserSignOn(Box<dyn Resolver>),
     Captcha,
     /// The Google Wallet API and its token endpoint.
     GoogleWallet,
@@ -52,20 +56,21 @@ pub fn agent(destination: Destination, options: Options) -> Agent {
 
 fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Agent {
     #[rustfmt::skip]
-    let (proxy, redirects, guard, status_is_error, sets_user_agent) = match destination {
-        //                                   proxy  redirects  addresses    4xx and 5xx  Onsale's
-        //                                                     limited by   are errors   User-Agent
-        Destination::Notification(guard) => (None,  0,         Some(guard), false,       true),
-        Destination::PaymentProvider     => (None,  0,         None,        false,       true),
-        Destination::OrganiserAccount(g) => (None,  0,         Some(g),     false,       true),
-        Destination::Captcha             => (None,  0,         None,        false,       false),
-        Destination::GoogleWallet        => (None,  0,         None,        false,       true),
-        Destination::IssuerKeys          => (proxy, 10,        None,        true,        false),
-        Destination::IdentityProvider    => (proxy, 0,         None,        false,       true),
-        Destination::ClusterApi          => (proxy, 10,        None,        false,       false),
-        Destination::Prometheus          => (proxy, 10,        None,        true,        false),
-        Destination::SandboxApi          => (proxy, 10,        None,        true,        false),
-        Destination::PaymentPage         => (proxy, 10,        None,        false,       false),
+    let (proxy, redirects, guard, status_is_error, sets_user_agent, serves_copies) = match destination {
+        //                                   proxy  redirects  addresses    4xx and 5xx  Onsale's    a test copy
+        //                                                     limited by   are errors   User-Agent  may call it
+        Destination::Notification(guard) => (None,  0,         Some(guard), false,       true,       false),
+        Destination::PaymentProvider     => (None,  0,         None,        false,       true,       false),
+        Destination::OrganiserAccount(g) => (None,  0,         Some(g),     false,       true,       false),
+        Destination::OrganiserSignOn(g)  => (None,  0,         Some(g),     false,       true,       true),
+        Destination::Captcha             => (None,  0,         None,        false,       false,      true),
+        Destination::GoogleWallet        => (None,  0,         None,        false,       true,       false),
+        Destination::IssuerKeys          => (proxy, 10,        None,        true,        false,      true),
+        Destination::IdentityProvider    => (proxy, 0,         None,        false,       true,       true),
+        Destination::ClusterApi          => (proxy, 10,        None,        false,       false,      true),
+        Destination::Prometheus          => (proxy, 10,        None,        true,        false,      true),
+        Destination::SandboxApi          => (proxy, 10,        None,        true,        false,      true),
+        Destination::PaymentPage         => (proxy, 10,        None,        false,       false,      true),
     };
     let mut config = Agent::config_builder()
         .proxy(proxy.clone())
@@ -74,6 +79,9 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         .tls_config(options.tls.unwrap_or_default())
         .timeout_global(options.timeout)
         .timeout_connect(options.connect_timeout);
+    if !serves_copies {
+        config = config.middleware(refuse_on_copy);
+    }
     if let Some(proxy) = proxy {
         config = config.middleware(add_proxy_to_errors(proxy));
     }
@@ -87,6 +95,11 @@ fn build(destination: Destination, options: Options, proxy: Option<Proxy>) -> Ag
         Some(guard) => Agent::with_parts(config.build(), DefaultConnector::default(), Boxed(guard)),
         None => config.build().new_agent(),
     }
+}
+
+fn refuse_on_copy(request: Request<SendBody<'_>>, next: MiddlewareNext<'_>) -> Result<Response<Body>, ureq::Error> {
+    copy::check()?;
+    next.handle(request)
 }
 
 /// Adds the proxy, without its credentials, to the errors of calls through it. They would otherwise blame the server.

@@ -19,6 +19,8 @@ impl Directory {
     }
 
     fn write(&self, id: &str, body: &[u8]) -> io::Result<()> {
+        // Another program may send whatever appears in the directory.
+        onsale_outbound::copy::check()?;
         let mut file =
             tempfile::Builder::new().permissions(fs::Permissions::from_mode(0o640)).tempfile_in(&self.path)?;
         file.write_all(body)?;

@@ -12,11 +12,12 @@ use ureq::unversioned::transport::NextTimeout;
 use crate::guard::{Allowlist, Guard};
 use crate::{DestinationConfig, http};
 
-/// Returns a client that connects only to the URL's host, which must be public or listed in `allow_private`.
+/// Returns a client for an organiser's single sign-on. It connects only to the URL's host, which must be public or
+/// listed in `allow_private`.
 pub fn guarded_agent(url: &str, allow_private: &[String], timeout: Duration) -> Result<Agent, Message> {
     let config = DestinationConfig { timeout_ms: Some(timeout.as_millis() as u64), ..Default::default() };
     let guard = AddressGuard::new(allow_private)?.guard(url)?;
-    Ok(http::agent(&config, guard)?)
+    Ok(http::agent_for(&config, onsale_outbound::Destination::OrganiserSignOn(Box::new(guard)))?)
 }
 
 /// The resolver of a client that calls several hosts, each of which must be public or listed in `allow_private`.

@@ -18,6 +18,10 @@ const RESPONSE_BYTES_MAX: u64 = 64 * 1024;
 const RETRY_AFTER_S_MAX: u64 = 3600;
 
 pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> {
+    agent_for(config, onsale_outbound::Destination::Notification(Box::new(guard)))
+}
+
+pub fn agent_for(config: &DestinationConfig, destination: onsale_outbound::Destination) -> Result<Agent, String> {
     let roots: Vec<_> =
         trust::ca_certs(&config.ca_cert)?.iter().map(|root| Certificate::from_der(root).to_owned()).collect();
     let tls = TlsConfig::builder()
@@ -31,7 +35,6 @@ pub fn agent(config: &DestinationConfig, guard: Guard) -> Result<Agent, String> 
         idle_connections: Some(32),
         ..Default::default()
     };
-    let destination = onsale_outbound::Destination::Notification(Box::new(guard));
     Ok(onsale_outbound::agent(destination, options))
 }
 

@@ -24,6 +24,7 @@ pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfi
         privacy: profile.text(language, |it| &it.privacy).to_owned(),
         accessibility: profile.text(language, |it| &it.accessibility).to_owned(),
         languages: map.offered_languages(&organiser),
+        is_test_copy: map.is_copy(),
         name: profile.name,
         color: profile.color,
         logo_id: profile.logo.map(|logo| logo.id).unwrap_or_default(),

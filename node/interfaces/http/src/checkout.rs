@@ -70,7 +70,8 @@ fn invalid_link(request: &HttpRequest, app: &AppState) -> Response {
 
 fn pages_for(request: &HttpRequest, app: &AppState, language: &str) -> Pages {
     let accepted = request.headers().get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
-    Pages::for_buyer(app.admin.languages(), language, accepted.unwrap_or_default())
+    let pages = Pages::for_buyer(app.admin.languages(), language, accepted.unwrap_or_default());
+    Pages { is_test_copy: app.admin.map().is_copy(), ..pages }
 }
 
 async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response {

@@ -15,6 +15,8 @@ use crate::state::AppState;
 const POLICY: &str = "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' data: blob:; \
      base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types 'none'";
 
+const COPY_NOTICE: &str = "Test copy: no money or messages leave it. 测试副本：不会发出任何款项或消息。";
+
 /// Each file's path below `console/`, and its content.
 pub(crate) const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/console.rs"));
 
@@ -56,6 +58,7 @@ pub fn serve(request: &HttpRequest, name: &str) -> Result<HttpResponse, Problem>
 
 fn respond(request: &HttpRequest, name: &str, bytes: Option<Bytes>) -> Result<HttpResponse, Problem> {
     let bytes = bytes.ok_or_else(|| Problem::new(Reason::UnknownPath, format!("{} was not found", request.path())))?;
+    let bytes = if name.ends_with(".html") && is_copy(request) { marked_as_copy(&bytes) } else { bytes };
     let tag = EntityTag::new_strong(format!("{:016x}", xxh3_64(&bytes)));
     let is_cached = matches!(request.get_header(), Some(IfNoneMatch::Items(tags)) if tags.iter().any(|cached| cached.weak_eq(&tag)));
     let mut response = if is_cached { HttpResponse::NotModified() } else { HttpResponse::Ok() };
@@ -79,6 +82,15 @@ fn respond(request: &HttpRequest, name: &str, bytes: Option<Bytes>) -> Result<Ht
         _ => "text/plain; charset=utf-8",
     };
     Ok(response.content_type(content_type).body(bytes))
+}
+
+fn is_copy(request: &HttpRequest) -> bool {
+    request.app_data::<Data<AppState>>().is_some_and(|app| app.admin.map().is_copy())
+}
+
+/// The style sheets show the attribute, so the mark needs no script and no network.
+fn marked_as_copy(page: &[u8]) -> Bytes {
+    String::from_utf8_lossy(page).replacen("<html", &format!("<html data-copy=\"{COPY_NOTICE}\""), 1).into()
 }
 
 #[cfg(test)]

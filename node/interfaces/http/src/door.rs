@@ -56,7 +56,7 @@ pub(crate) async fn service_worker(app: Data<AppState>) -> HttpResponse {
     urls.extend(texts.names().map(|name| format!("console/{name}")));
     let contents = names.into_iter().filter_map(console::content);
     let contents = contents.chain(texts.names().filter_map(|name| texts.content(&name)));
-    let hash = contents.fold(0, |hash, content| xxh3_64_with_seed(&content, hash));
+    let hash = contents.fold(app.admin.map().is_copy().into(), |hash, content| xxh3_64_with_seed(&content, hash));
     let build = json!({ "version": format!("{hash:x}"), "urls": urls });
     let source = include_str!("../console/door/service-worker.js");
     HttpResponse::Ok()

@@ -11,7 +11,7 @@ use crate::context::Context;
 use crate::language::Language;
 use crate::response::{Reply, Response};
 use crate::routes::split_language;
-use crate::ui::Reserve;
+use crate::ui::{self, Reserve, Tone};
 
 /// The cookie that a browser has while it has unpaid tickets.
 pub(crate) const BASKET_COOKIE: &str = "basket";
@@ -150,6 +150,7 @@ impl Page {
                     (self.head)
                 }
                 body {
+                    @if cx.is_test_copy() { (ui::notice(Tone::Warning, cx.t("core.test_copy"))) }
                     @if !self.is_embedded { (layout.header(split_language(cx.target()).1)) (self.basket_reminder()) }
                     main.narrow[self.is_narrow] id="main" {
                         @if self.step > 0 { (self.steps()) }

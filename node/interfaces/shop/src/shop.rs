@@ -2,6 +2,7 @@
 
 use std::any::{Any, TypeId, type_name};
 use std::collections::HashMap;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 use std::time::{Duration, SystemTime};
 
@@ -42,6 +43,8 @@ struct Shared {
     visits: Visits,
     states: Mutex<HashMap<TypeId, Value>>,
     is_stopped: watch::Sender<bool>,
+    /// What the latest profile said, for the pages that have none.
+    is_test_copy: AtomicBool,
 }
 
 impl Shop {
@@ -55,6 +58,7 @@ impl Shop {
             visits: Visits::default(),
             states: Mutex::default(),
             is_stopped: watch::Sender::new(false),
+            is_test_copy: AtomicBool::new(false),
             config,
         })))
     }
@@ -175,7 +179,16 @@ impl Shop {
     pub async fn profile(&self, event_id: u64, language: Language) -> Arc<api::GetProfileResponse> {
         let request = api::GetProfileRequest { event_id, language: language.code().into() };
         let profile = tokio::time::timeout(Duration::from_millis(2500), self.cached(request, 5)).await;
-        profile.ok().and_then(Result::ok).unwrap_or_default()
+        let profile = profile.ok().and_then(Result::ok);
+        // Writing only a change keeps the flag in every core's cache.
+        if let Some(profile) = profile.as_ref().filter(|it| it.is_test_copy != self.is_test_copy()) {
+            self.0.is_test_copy.store(profile.is_test_copy, Ordering::Relaxed);
+        }
+        profile.unwrap_or_default()
+    }
+
+    pub(crate) fn is_test_copy(&self) -> bool {
+        self.0.is_test_copy.load(Ordering::Relaxed)
     }
 
     /// Works like `profile`, for a response that must not wait for an engine that is unavailable.

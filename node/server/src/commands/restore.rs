@@ -27,7 +27,7 @@ pub struct Args {
     /// UTC [default: the end of the backup]
     #[arg(long, value_name = "T", value_parser = parse_restore_point)]
     pub at: Option<u64>,
-    /// Restore a copy for testing and leave the original cluster running. Never sell from such a copy.
+    /// Restore a copy for testing and leave the original cluster running. It sends no money or messages.
     #[arg(long)]
     pub no_fence: bool,
     /// Restore a stopped cluster by running the same command on each node. It moves the old data aside, and restores the

@@ -143,7 +143,13 @@ impl Store {
     /// Adds a checkpoint of an audit log with `size` records. It is a signed hash, which an auditor reads without a key.
     pub fn add_checkpoint(&self, size: u64, note: String) -> anyhow::Result<()> {
         let name = format!("{CHECKPOINTS}/{size:020}");
-        self.backend.put(&name, note.into(), false).with_context(|| format!("cannot write {self}/{name}"))
+        self.writable()?.put(&name, note.into(), false).with_context(|| format!("cannot write {self}/{name}"))
+    }
+
+    /// Returns the backend for a change, which a test copy must not make.
+    fn writable(&self) -> anyhow::Result<&dyn Backend> {
+        onsale_outbound::copy::check()?;
+        Ok(&*self.backend)
     }
 
     fn write(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
@@ -151,7 +157,7 @@ impl Store {
             Some(cipher) => cipher.encrypt(name, &bytes),
             None => Ok(bytes),
         };
-        let result = object.and_then(|object| self.backend.put(name, object, replace));
+        let result = object.and_then(|object| self.writable()?.put(name, object, replace));
         result.with_context(|| format!("cannot write {self}/{name}"))
     }
 
@@ -175,7 +181,7 @@ impl Store {
     }
 
     pub(crate) fn delete(&self, name: &str) -> anyhow::Result<()> {
-        let result = self.backend.delete(name);
+        let result = self.writable()?.delete(name);
         result.with_context(|| format!("cannot delete {self}/{name}"))
     }
 

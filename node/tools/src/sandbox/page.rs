@@ -33,7 +33,7 @@ fn parse_link(request: &HttpRequest, sandbox: &Sandbox) -> Result<(PaymentReques
     match link {
         Ok(link) => Ok((link, pages)),
         Err(error) => {
-            let title = pages.0.text("core.error.bad_link.title");
+            let title = pages.language.text("core.error.bad_link.title");
             Err(notice(&pages, StatusCode::BAD_REQUEST, title, &error.to_string(), None))
         }
     }
@@ -48,7 +48,7 @@ pub async fn show(request: HttpRequest, sandbox: Data<Sandbox>) -> HttpResponse 
         Ok(parsed) => parsed,
         Err(error) => return error,
     };
-    let text = |key: &'static str| pages.0.text(key);
+    let text = |key: &'static str| pages.language.text(key);
     if let Err(error) = sandbox.ledger().check(&link, now_s()) {
         return notice(&pages, StatusCode::OK, text("sandbox.nothing"), explain(&pages, error), Some(&link));
     }
@@ -101,19 +101,19 @@ pub async fn pay(request: HttpRequest, sandbox: Data<Sandbox>, form: String) -> 
         return HttpResponse::SeeOther().insert_header((LOCATION, encode_location(&link.back))).finish();
     }
     let total = pages.price(link.amount, &link.currency);
-    let summary = pages.0.fill("sandbox.summary", &[("total", &total), ("order", &link.payment)]);
+    let summary = pages.language.fill("sandbox.summary", &[("total", &total), ("order", &link.payment)]);
     let (title, message) = match form.as_str() {
         _ if status.is_processing => (pages.text("processing.title"), summary.as_str()),
-        GIVE_UP => (pages.text("cancelled.title"), pages.0.text("sandbox.uncharged")),
-        _ => (pages.0.text("sandbox.paid"), summary.as_str()),
+        GIVE_UP => (pages.text("cancelled.title"), pages.language.text("sandbox.uncharged")),
+        _ => (pages.language.text("sandbox.paid"), summary.as_str()),
     };
     notice(&pages, StatusCode::OK, title, message, None)
 }
 
 fn explain(pages: &Pages, error: PayError) -> &str {
     match error {
-        PayError::Paid => pages.0.text("after.paid"),
-        PayError::Expired => pages.0.text("sandbox.ended"),
+        PayError::Paid => pages.language.text("after.paid"),
+        PayError::Expired => pages.language.text("sandbox.ended"),
         PayError::Pending => pages.text("processing.text"),
     }
 }
@@ -136,7 +136,7 @@ fn notice(
 fn page(pages: &Pages, status: StatusCode, title: &str, body: &Markup) -> HttpResponse {
     let page = html! {
         (DOCTYPE)
-        html lang=(pages.0.tag()) dir=(pages.0.direction()) {
+        html lang=(pages.language.tag()) dir=(pages.language.direction()) {
             head {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
@@ -145,7 +145,7 @@ fn page(pages: &Pages, status: StatusCode, title: &str, body: &Markup) -> HttpRe
             }
             body {
                 main {
-                    header { (pages.0.text("sandbox.banner")) }
+                    header { (pages.language.text("sandbox.banner")) }
                     h1 { (title) }
                     (body)
                 }

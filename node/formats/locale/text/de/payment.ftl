@@ -6,6 +6,7 @@ common-payment-back = Zurück zum Shop
 common-payment-scan = Zum Bezahlen mit WeChat scannen
 common-payment-open_in_browser = Tippen Sie zum Bezahlen oben rechts auf … und öffnen Sie diese Seite in Ihrem Browser.
 common-payment-bad_link = Dieser Zahlungslink ist ungültig. Kehren Sie zum Shop zurück und starten Sie die Zahlung erneut.
+common-payment-test_copy = Dies ist eine Testkopie des Shops. Nichts, was Sie hier tun, ist echt.
 common-payment-my_tickets = Meine Tickets
 common-payment-find_order = Mit Ihrer E-Mail-Adresse finden Sie Ihre Bestellung auch unter „Meine Tickets“.
 common-payment-busy = Gerade bezahlen sehr viele Personen. Es geht automatisch weiter.

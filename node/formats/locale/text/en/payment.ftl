@@ -4,6 +4,7 @@ common-payment-back = Back to the shop
 common-payment-scan = Scan with WeChat to pay
 common-payment-open_in_browser = To pay, tap … at the top right and open this page in your browser.
 common-payment-bad_link = This payment link is not valid. Return to the shop and start the payment again.
+common-payment-test_copy = This is a test copy of the shop. Nothing that you do here is real.
 common-payment-my_tickets = My tickets
 common-payment-find_order = You can also find your order under My tickets, with your email address.
 common-payment-busy = Many people are paying right now. This page continues automatically.

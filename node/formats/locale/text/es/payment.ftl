@@ -6,6 +6,7 @@ common-payment-back = Volver a la tienda
 common-payment-scan = Escanee con WeChat para pagar
 common-payment-open_in_browser = Para pagar, toque … arriba a la derecha y abra esta página en su navegador.
 common-payment-bad_link = Este enlace de pago no es válido. Vuelva a la tienda e inicie el pago de nuevo.
+common-payment-test_copy = Esta es una copia de prueba de la tienda. Nada de lo que haga aquí es real.
 common-payment-my_tickets = Mis entradas
 common-payment-find_order = También encontrará su pedido en «Mis entradas», con su dirección de correo.
 common-payment-busy = Hay muchas personas pagando ahora. Esta página continuará automáticamente.

@@ -6,6 +6,7 @@ common-payment-back = Retour à la billetterie
 common-payment-scan = Scannez avec WeChat pour payer
 common-payment-open_in_browser = Pour payer, touchez … en haut à droite et ouvrez cette page dans votre navigateur.
 common-payment-bad_link = Ce lien de paiement n’est pas valide. Retournez à la billetterie et recommencez le paiement.
+common-payment-test_copy = Ceci est une copie de test de la boutique. Rien de ce que vous faites ici n’est réel.
 common-payment-my_tickets = Mes billets
 common-payment-find_order = Vous pouvez aussi retrouver votre commande dans « Mes billets », avec votre adresse e-mail.
 common-payment-busy = De nombreux paiements sont en cours. Cette page continuera automatiquement.

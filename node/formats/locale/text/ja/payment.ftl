@@ -6,6 +6,7 @@ common-payment-back = ショップに戻る
 common-payment-scan = WeChatでスキャンしてお支払いください
 common-payment-open_in_browser = お支払いには、右上の「…」をタップし、このページをブラウザで開いてください。
 common-payment-bad_link = このお支払いリンクは無効です。ショップに戻り、お支払いをやり直してください。
+common-payment-test_copy = これはショップのテスト用コピーです。ここでの操作は実際には反映されません。
 common-payment-my_tickets = マイチケット
 common-payment-find_order = ご注文は、メールアドレスを使って「マイチケット」からもご確認いただけます。
 common-payment-busy = ただいま決済が混み合っています。このページは自動的に切り替わります。

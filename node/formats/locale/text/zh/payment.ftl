@@ -4,6 +4,7 @@ common-payment-back = 返回商店
 common-payment-scan = 请用微信扫码支付
 common-payment-open_in_browser = 请点击右上角“…”，选择“在浏览器打开”以继续支付。
 common-payment-bad_link = 此支付链接无效。请返回商店重新发起支付。
+common-payment-test_copy = 这是商店的测试副本，此处的任何操作都不会真实生效。
 common-payment-my_tickets = 我的门票
 common-payment-find_order = 也可以在“我的门票”中用邮箱查找订单。
 common-payment-busy = 当前付款人数较多，本页面将自动继续。

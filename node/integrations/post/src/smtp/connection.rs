@@ -115,6 +115,7 @@ impl Connector {
     }
 
     fn open(&self, limits: Limits) -> io::Result<Wire> {
+        onsale_outbound::copy::check()?;
         let deadline = limits.for_connecting();
         let left = || deadline.saturating_duration_since(Instant::now());
         let addresses = self.guard.addresses(left())?;

@@ -6,6 +6,7 @@ shop-core-shop = Tickets
 shop-core-skip = Zum Inhalt springen
 shop-core-menu = Hauptmenü
 shop-core-outdated = Dieser Browser ist veraltet, daher funktionieren Teile dieser Seite möglicherweise nicht. Aktualisieren Sie ihn oder verwenden Sie ein anderes Gerät.
+shop-core-test_copy = Dies ist eine Testkopie des Shops. Nichts, was Sie hier tun, ist echt.
 shop-core-search = Suche
 shop-core-my_tickets = Meine Tickets
 shop-core-all_events = Veranstaltungen entdecken

@@ -5,6 +5,7 @@ shop-core-shop = Tickets
 shop-core-skip = Skip to content
 shop-core-menu = Main menu
 shop-core-outdated = This browser is out of date, so parts of this page may not work. Update it, or use another device.
+shop-core-test_copy = This is a test copy of the shop. Nothing that you do here is real.
 shop-core-search = Search
 shop-core-my_tickets = My tickets
 shop-core-all_events = Browse events

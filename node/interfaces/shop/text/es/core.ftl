@@ -6,6 +6,7 @@ shop-core-shop = Entradas
 shop-core-skip = Saltar al contenido
 shop-core-menu = Menú principal
 shop-core-outdated = Este navegador está desactualizado y puede que parte de la página no funcione. Actualícelo o use otro dispositivo.
+shop-core-test_copy = Esta es una copia de prueba de la tienda. Nada de lo que haga aquí es real.
 shop-core-search = Buscar
 shop-core-my_tickets = Mis entradas
 shop-core-all_events = Ver eventos

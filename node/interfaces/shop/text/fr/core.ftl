@@ -6,6 +6,7 @@ shop-core-shop = Billetterie
 shop-core-skip = Aller au contenu
 shop-core-menu = Menu principal
 shop-core-outdated = Ce navigateur est obsolète : certaines parties de cette page risquent de ne pas fonctionner. Mettez-le à jour ou utilisez un autre appareil.
+shop-core-test_copy = Ceci est une copie de test de la boutique. Rien de ce que vous faites ici n’est réel.
 shop-core-search = Rechercher
 shop-core-my_tickets = Mes billets
 shop-core-all_events = Parcourir les événements

@@ -6,6 +6,7 @@ shop-core-shop = チケット
 shop-core-skip = 本文へ移動
 shop-core-menu = メインメニュー
 shop-core-outdated = ブラウザが古いため、一部の機能が動作しない場合があります。更新するか、別の端末をご利用ください。
+shop-core-test_copy = これはショップのテスト用コピーです。ここでの操作は実際には反映されません。
 shop-core-search = 検索
 shop-core-my_tickets = マイチケット
 shop-core-all_events = イベントを探す

@@ -4,6 +4,7 @@ shop-core-shop = 票务
 shop-core-skip = 跳到正文
 shop-core-menu = 主菜单
 shop-core-outdated = 此浏览器版本过旧，页面的部分功能可能无法使用。请更新浏览器或换用其他设备。
+shop-core-test_copy = 这是商店的测试副本，此处的任何操作都不会真实生效。
 shop-core-search = 搜索
 shop-core-my_tickets = 我的门票
 shop-core-all_events = 浏览活动

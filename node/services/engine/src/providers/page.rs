@@ -21,7 +21,11 @@ pub fn content_security_policy() -> String {
 
 /// Renders the pages in a buyer's language. The functions of the same names render them in English.
 #[derive(Default)]
-pub struct Pages(pub Language);
+pub struct Pages {
+    pub language: Language,
+    /// Whether each page says that it is from a test copy.
+    pub is_test_copy: bool,
+}
 
 impl Pages {
     /// Chooses the language of the purchase, else one of the browser's `Accept-Language` header, else English.
@@ -30,11 +34,11 @@ impl Pages {
             .closest(purchase)
             .map(|_| languages.for_reader(purchase))
             .or_else(|| languages.negotiate(accepted, &|_| true));
-        Pages(language.unwrap_or_else(|| languages.find("en")).clone())
+        Pages { language: language.unwrap_or_else(|| languages.find("en")).clone(), is_test_copy: false }
     }
 
     pub fn text(&self, name: &str) -> &str {
-        self.0.get(&format!("common.payment.{name}")).unwrap_or_default()
+        self.language.get(&format!("common.payment.{name}")).unwrap_or_default()
     }
 
     pub fn explanation(&self, lines: &[&str], shop: &str) -> String {
@@ -80,17 +84,20 @@ impl Pages {
 
     pub fn price(&self, minor: i64, currency: &str) -> String {
         let decimals = onsale_prices::Currency::from_code(currency).map_or(0, |it| it.exponent);
-        self.0.money(minor, currency, decimals)
+        self.language.money(minor, currency, decimals)
     }
 
     fn document(&self, body: &Markup) -> String {
         let document = html! {
             (DOCTYPE)
-            html lang=(self.0.tag()) dir=(self.0.direction()) {
+            html lang=(self.language.tag()) dir=(self.language.direction()) {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width";
                 title { (self.text("title")) }
-                body style="font-family:system-ui;text-align:center;margin:3em 1em;overflow-wrap:anywhere" { (body) }
+                body style="font-family:system-ui;text-align:center;margin:3em 1em;overflow-wrap:anywhere" {
+                    @if self.is_test_copy { p style="background:#fe9;color:#000;padding:.5em" { (self.text("test_copy")) } }
+                    (body)
+                }
             }
         };
         document.into_string()

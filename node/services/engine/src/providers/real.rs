@@ -145,7 +145,11 @@ impl LiveAccount {
         purchase: Purchase,
         fee: Option<i64>,
     ) -> Result<NextAction, Failure> {
-        let begin = move |account: &dyn Account| account.begin(&terms, until_s, &purchase, fee);
+        let begin = move |account: &dyn Account| {
+            // Some providers' pages need no request, only a signed URL.
+            onsale_outbound::copy::check().map_err(|error| Failure::Blocked(error.to_string()))?;
+            account.begin(&terms, until_s, &purchase, fee)
+        };
         let result = self.step(Priority::Buyer, begin).await;
         let failure = result.as_ref().err();
         self.failed_starts.record(failure, Instant::now());
