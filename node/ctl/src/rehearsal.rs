@@ -15,6 +15,9 @@ pub struct Rehearse {
     /// The recipient of the test email. Defaults to you, or else the address in the organiser's profile.
     #[arg(long, value_name = "ADDRESS")]
     to: Option<String>,
+    /// The selector of the sender's DKIM key. Defaults to trying common ones.
+    #[arg(long, value_name = "SELECTOR", conflicts_with = "last")]
+    dkim_selector: Option<String>,
     /// Show the latest result without running again. Exits with 1 if it is out of date.
     #[arg(long, conflicts_with = "to")]
     last: bool,
@@ -28,7 +31,8 @@ pub fn run(client: &Client, options: Rehearse, json: bool) -> anyhow::Result<()>
     let report: RehearsalReport = if options.last {
         client.get(&path)?
     } else {
-        client.post(&path, &StartRehearsal { to: options.to.unwrap_or_default(), ..Default::default() })?
+        let (to, dkim_selector) = (options.to.unwrap_or_default(), options.dkim_selector.unwrap_or_default());
+        client.post(&path, &StartRehearsal { to, dkim_selector, ..Default::default() })?
     };
     let summary = &report.summary;
     let at =

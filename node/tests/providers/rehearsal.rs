@@ -1,4 +1,4 @@
-//! The rehearsal, on real nodes behind two proxies, with mocks of Stripe and a mail server.
+//! The rehearsal, on real nodes behind two proxies, with mocks of Stripe, a mail server and DNS.
 
 mod proxy;
 
@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::thread;
 use std::time::Duration;
 
+use onsale_mocks::dns::Dns;
 use onsale_mocks::smtp::Smtp;
 use onsale_server::config::Config;
 use onsale_tools::local::LocalCluster;
@@ -24,6 +25,11 @@ use crate::support::program::{as_operator, output_of};
 const PRICES: &str = "currency = 'EUR'\n[[type]]\nid = 'adult'\n[prices]\nFront = 25\nMiddle = 25\nBack = 25\n";
 const ACCOUNT: &str = "/v1/payment-accounts/stripe";
 const MAIL_SERVER: &str = "/v1/mail-server?organiser=Opera";
+const RECORDS: [(&str, &str); 3] = [
+    ("opera.example", "v=spf1 ip4:192.0.2.1 -all"),
+    ("s1._domainkey.opera.example", "v=DKIM1; p=MIIB"),
+    ("_dmarc.opera.example", "v=DMARC1; p=none"),
+];
 
 /// An installation whose only flaw is that it has no backup.
 struct Venue {
@@ -33,6 +39,7 @@ struct Venue {
     webhook_url: String,
     stripe: TestEnv,
     smtp: Smtp,
+    dns: Dns,
     event: u64,
 }
 
@@ -45,12 +52,23 @@ impl Venue {
         config.shop.trusted_proxies = vec!["127.0.0.1".into()];
         config.http.public_url = console_url.clone();
         config.notifications.allow_private = vec!["127.0.0.1".into()];
+        let dns = Dns::start();
+        dns.publish(&RECORDS);
+        config.notifications.dns_servers = vec![dns.address];
         *shop.upstream.lock().unwrap() = config.shop.address.clone();
         let local = crate::support::nodes::start(1, config);
         *console.upstream.lock().unwrap() = local.nodes()[0].http_address.clone();
         let webhook_url = format!("{console_url}/payments/stripe/webhook");
-        let mut venue =
-            Venue { local, shop, console, webhook_url, stripe: TestEnv::new("stripe"), smtp: Smtp::start(), event: 0 };
+        let mut venue = Venue {
+            local,
+            shop,
+            console,
+            webhook_url,
+            stripe: TestEnv::new("stripe"),
+            smtp: Smtp::start(),
+            dns,
+            event: 0,
+        };
         let plan = serde_json::from_str(include_str!("../plans/hall.json")).unwrap();
         let event = venue.call("POST", "/v1/events?name=Gala&dedupe=true&organiser=Opera", plan);
         venue.event = event["event_id"].as_u64().unwrap();
@@ -126,7 +144,9 @@ fn rehearsal_names_each_planted_misconfiguration() {
     venue.call("PUT", &venue.path("/listing"), json!({ "draft": true }));
     venue.local.api().command(venue.event, "open").unwrap();
     let report = venue.assert_failures("");
-    for name in ["selling", "client_address", "live_pages", "streams", "email", "webhook_secret"] {
+    for name in
+        ["selling", "client_address", "live_pages", "streams", "email", "spf", "dkim", "dmarc", "webhook_secret"]
+    {
         assert_eq!(step(&report, name)["verdict"], "passed", "{report}");
     }
     assert_eq!(step(&report, "shop_https")["verdict"], "not_proven");
@@ -170,7 +190,10 @@ fn rehearsal_names_each_planted_misconfiguration() {
     venue.call("PUT", ACCOUNT, json!({ "is_active": false }));
     venue.shop.plant(&["default site"]);
     venue.console.plant(&["redirects"]);
-    let report = venue.assert_failures("payment_methods:account_missing shop:misrouted console:redirect");
+    venue.dns.publish(&[]);
+    let report = venue.assert_failures(
+        "payment_methods:account_missing shop:misrouted console:redirect spf:no_spf dkim:no_dkim dmarc:no_dmarc",
+    );
     assert_eq!(step(&report, "cookies")["verdict"], "not_proven");
 }
 

@@ -6,6 +6,8 @@
 //!                          ├─ smtp      notice, guard, trust
 //!                          └─ directory envelope
 //! ```
+//!
+//! `sender_records` checks the DNS records that inboxes require of a sender. Only its calls are asynchronous.
 
 #![forbid(unsafe_code)]
 
@@ -20,6 +22,7 @@ mod mail_server;
 mod notice;
 mod notification;
 mod route;
+pub mod sender_records;
 mod sms;
 mod smtp;
 mod text;

@@ -27,6 +27,7 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
         has_local_console: config.has_local_console(),
         console_url: console_url.unwrap_or_default().into(),
         allow_private: config.notifications.allow_private.clone(),
+        dns_servers: config.notifications.dns_servers.clone(),
         cluster_secret: config.cluster.secret.clone(),
         has_tls: config.tls.is_on(),
         serves_plaintext: !config.tls.is_on() && !config.is_loopback_only(),

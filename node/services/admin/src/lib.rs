@@ -93,6 +93,8 @@ pub struct Settings {
     pub console_url: String,
     /// `notifications.allow_private`.
     pub allow_private: Vec<String>,
+    /// `notifications.dns_servers`.
+    pub dns_servers: Vec<std::net::SocketAddr>,
     pub cluster_secret: String,
     pub has_tls: bool,
     /// Whether the node has no TLS, and an address that is not on loopback.

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! a request ──┬─► run ─┬─► shop, console, accounts ──► proxy ──► browser ──► the public URLs
-//! schedule ───┘    │   └─► the event, email, the backup
+//! schedule ───┘    │   └─► the event, email, its sender, the backup
 //!                  └─► steps ──► the cluster map ──► report
 //! ```
 //!
@@ -16,6 +16,7 @@ mod proxy;
 mod report;
 mod run;
 mod schedule;
+mod sender;
 mod shop;
 mod steps;
 

@@ -11,6 +11,9 @@ use serde::{Deserialize, Serialize};
 pub struct StartRehearsal {
     /// The recipient of the test email. Defaults to the caller, or else the address in the organiser's profile.
     pub to: String,
+    /// The selector of the sender's DKIM key. If it is empty, common ones are tried.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    pub dkim_selector: String,
     /// The language of the email and of the result.
     pub language: String,
 }

@@ -2,6 +2,7 @@
 
 mod config;
 mod directory;
+mod sender_records;
 mod server;
 mod sms;
 mod smtp;

@@ -226,6 +226,9 @@ email-rehearsal_step-uploads = Uploads of 2 MiB
 email-rehearsal_step-streams = Live updates
 email-rehearsal_step-email = Acceptance of a test email
 email-rehearsal_step-sign_in = Buyers' sign-in
+email-rehearsal_step-spf = The sender's SPF record
+email-rehearsal_step-dkim = The sender's DKIM key
+email-rehearsal_step-dmarc = The sender's DMARC record
 email-rehearsal_step-backup = The backup
 email-rehearsal_step-credentials = Credentials
 email-rehearsal_step-sale = Permissions for sales
@@ -297,6 +300,17 @@ email-rehearsal_cause-metrics = { $url } shows the metrics, with everyone's sale
 email-rehearsal_cause-no_mail_server = No mail server is set up, so buyers get no tickets by email.
 email-rehearsal_cause-email_off = The event's policy turns email off.
 email-rehearsal_cause-no_recipient = There was no address to send a test email to.
+email-rehearsal_cause-no_spf = { $value } has no SPF record. Gmail and Outlook reject a bulk sender without one.
+email-rehearsal_cause-no_dkim = There is no DKIM key at { $value }. Gmail and Outlook reject a bulk sender without one.
+email-rehearsal_cause-no_dmarc = There is no DMARC record at { $value }. From 5,000 emails a day, Gmail and Outlook reject a sender without one.
+email-rehearsal_cause-several_records = { $value } has several such records, so receivers use none of them.
+email-rehearsal_cause-invalid_record = This record has no valid policy, or lets anybody send for your domain: { $value }
+email-rehearsal_cause-spf_lookups = The SPF record needs more than ten DNS lookups, so receivers treat it as an error.
+email-rehearsal_cause-dkim_selector = No DKIM key was found under a common selector.
+email-rehearsal_cause-no_dns_answer = A DNS lookup failed: { $value }
+email-rehearsal_cause-sender_unknown = Emails go to a webhook or a directory, so Onsale does not know their sender.
+email-rehearsal_cause-sender_reserved = The sender's domain, { $value }, is local or reserved for examples and tests. It was not looked up.
+email-rehearsal_cause-local_relay = The mail server runs on this machine, so { $value } was not looked up.
 email-rehearsal_cause-no_backup = No backup is set up.
 email-rehearsal_cause-no_recovery_file = The backup's current recovery file has not been downloaded. A lost server cannot be restored without it.
 email-rehearsal_cause-backup = The backup does not work: { $value }
@@ -363,6 +377,17 @@ email-rehearsal_remedy-metrics = Set `http.metrics_need_key = true`, or block /m
 email-rehearsal_remedy-no_mail_server = Add one under Settings.
 email-rehearsal_remedy-email_off = Turn it on in the checklist.
 email-rehearsal_remedy-no_recipient = Rehearse again with a recipient.
+email-rehearsal_remedy-no_spf = Publish the TXT record that your mail provider gives you, which begins with v=spf1. Remove includes of providers that you no longer use.
+email-rehearsal_remedy-no_dkim = Turn on DKIM for your domain at your mail provider, and publish the records that it shows. If you have, rehearse again with their selector.
+email-rehearsal_remedy-no_dmarc = Publish a TXT record at that name. `v=DMARC1; p=none` is enough.
+email-rehearsal_remedy-several_records = Merge them into one.
+email-rehearsal_remedy-invalid_record = End an SPF record with ~all or -all. Give a DMARC record p=none, p=quarantine or p=reject.
+email-rehearsal_remedy-spf_lookups = Remove the includes that you do not need.
+email-rehearsal_remedy-dkim_selector = Rehearse again with the selector that your mail provider shows, or look for dkim=pass in the test email's headers.
+email-rehearsal_remedy-no_dns_answer = Rehearse again. If it persists, check the domain's name servers, or have the operator set `notifications.dns_servers`.
+email-rehearsal_remedy-sender_unknown = Look for spf=pass, dkim=pass and dmarc=pass in the test email's headers.
+email-rehearsal_remedy-sender_reserved = Send from a domain that you own.
+email-rehearsal_remedy-local_relay = Have the operator set `notifications.dns_servers`, or look for spf=pass, dkim=pass and dmarc=pass in the test email's headers.
 email-rehearsal_remedy-no_backup = Set one up under Backup in the console.
 email-rehearsal_remedy-no_recovery_file = Download it under Backup, and keep it away from the server.
 email-rehearsal_remedy-backup = Correct it under Backup in the console, or in the `backup` settings.

@@ -224,6 +224,9 @@ email-rehearsal_step-uploads = 上传 2 MiB 文件
 email-rehearsal_step-streams = 实时更新
 email-rehearsal_step-email = 测试邮件是否被接收
 email-rehearsal_step-sign_in = 购票人登录
+email-rehearsal_step-spf = 发件域名的 SPF 记录
+email-rehearsal_step-dkim = 发件域名的 DKIM 公钥
+email-rehearsal_step-dmarc = 发件域名的 DMARC 记录
 email-rehearsal_step-backup = 备份
 email-rehearsal_step-credentials = 账户凭据
 email-rehearsal_step-sale = 收款权限
@@ -295,6 +298,17 @@ email-rehearsal_cause-metrics = { $url } 无需密钥即可查看监控指标，
 email-rehearsal_cause-no_mail_server = 尚未设置邮件服务器，购票人收不到门票邮件。
 email-rehearsal_cause-email_off = 活动规则关闭了邮件。
 email-rehearsal_cause-no_recipient = 没有可接收测试邮件的地址。
+email-rehearsal_cause-no_spf = { $value } 没有 SPF 记录。Gmail 和 Outlook 会拒收此类大量发件人的邮件。
+email-rehearsal_cause-no_dkim = { $value } 下没有 DKIM 公钥。Gmail 和 Outlook 会拒收此类大量发件人的邮件。
+email-rehearsal_cause-no_dmarc = { $value } 没有 DMARC 记录。每日发信达到 5,000 封后，Gmail 和 Outlook 会拒收此类邮件。
+email-rehearsal_cause-several_records = { $value } 有多条此类记录，收件方会全部忽略。
+email-rehearsal_cause-invalid_record = 此记录没有有效的策略，或允许任何人以您的域名发信：{ $value }
+email-rehearsal_cause-spf_lookups = SPF 记录需要十次以上的 DNS 查询，收件方会视为错误。
+email-rehearsal_cause-dkim_selector = 常见的选择器下没有找到 DKIM 公钥。
+email-rehearsal_cause-no_dns_answer = DNS 查询失败：{ $value }
+email-rehearsal_cause-sender_unknown = 邮件通过 Webhook 或目录发出，Onsale 无法得知发件人。
+email-rehearsal_cause-sender_reserved = 发件域名 { $value } 是本地名称或示例与测试的保留名称，因此未查询。
+email-rehearsal_cause-local_relay = 邮件服务器运行在本机，因此未查询 { $value }。
 email-rehearsal_cause-no_backup = 尚未设置备份。
 email-rehearsal_cause-no_recovery_file = 尚未下载最新的恢复文件。没有它，服务器丢失后将无法恢复。
 email-rehearsal_cause-backup = 备份无法使用：{ $value }
@@ -361,6 +375,17 @@ email-rehearsal_remedy-metrics = 请设置 `http.metrics_need_key = true`，或�
 email-rehearsal_remedy-no_mail_server = 请在设置中添加。
 email-rehearsal_remedy-email_off = 请在清单中开启。
 email-rehearsal_remedy-no_recipient = 请填写收件人后重新演练。
+email-rehearsal_remedy-no_spf = 请发布邮件服务商提供的以 v=spf1 开头的 TXT 记录，并移除不再使用的服务商的 include。
+email-rehearsal_remedy-no_dkim = 请在邮件服务商处为您的域名开启 DKIM，并发布其给出的记录。如已发布，请填写选择器后重新演练。
+email-rehearsal_remedy-no_dmarc = 请在该名称下发布 TXT 记录，内容为 `v=DMARC1; p=none` 即可。
+email-rehearsal_remedy-several_records = 请合并为一条。
+email-rehearsal_remedy-invalid_record = SPF 记录请以 ~all 或 -all 结尾；DMARC 记录请设置 p=none、p=quarantine 或 p=reject。
+email-rehearsal_remedy-spf_lookups = 请移除不需要的 include。
+email-rehearsal_remedy-dkim_selector = 请填写邮件服务商给出的选择器后重新演练，或在测试邮件的邮件头中查找 dkim=pass。
+email-rehearsal_remedy-no_dns_answer = 请重新演练。如果问题持续，请检查域名的 DNS 服务器，或请平台运维设置 `notifications.dns_servers`。
+email-rehearsal_remedy-sender_unknown = 请在测试邮件的邮件头中查找 spf=pass、dkim=pass 和 dmarc=pass。
+email-rehearsal_remedy-sender_reserved = 请使用您自己的域名发信。
+email-rehearsal_remedy-local_relay = 请平台运维设置 `notifications.dns_servers`，或在测试邮件的邮件头中查找 spf=pass、dkim=pass 和 dmarc=pass。
 email-rehearsal_remedy-no_backup = 请在控制台的备份页面中设置。
 email-rehearsal_remedy-no_recovery_file = 请在备份页面下载，并保存在服务器以外的地方。
 email-rehearsal_remedy-backup = 请在控制台的备份页面或 `backup` 配置中更正。

@@ -45,10 +45,13 @@ function results(report) {
 export async function open({ path, href, signal }) {
   const shown = h("div", {}, results(await get(`${path}/checklist/rehearsal?language=${language}`, signal)));
   const start = form(
-    input(t("rehearsal.to"), "to", { inputmode: "email" }, t("rehearsal.to.hint")),
+    [
+      input(t("rehearsal.to"), "to", { inputmode: "email" }, t("rehearsal.to.hint")),
+      input(t("rehearsal.selector"), "dkim_selector", { autocapitalize: "off" }, t("rehearsal.selector.hint")),
+    ],
     [submit(t("rehearsal.run")), link(t("terms.checklist"), `${href}/checklist`, "button ghost")],
-    async ({ to }, key) =>
-      fill(shown, results(await send("POST", `${path}/checklist/rehearsal`, { to, language }, key))),
+    async ({ to, dkim_selector }, key) =>
+      fill(shown, results(await send("POST", `${path}/checklist/rehearsal`, { to, dkim_selector, language }, key))),
   );
   return h(
     "div",

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::problem::{Problem, Reason};
-use onsale_post::{Adapter, DeliveryError, SmtpFailure, SmtpStep};
+use onsale_post::{Adapter, DeliveryError, DestinationConfig, SmtpFailure, SmtpStep};
 use onsale_units::{Message, message};
 
 use super::staff_email::StaffEmail;
@@ -37,6 +37,11 @@ impl Admin {
             remedy: message!("smtp.remedy.later"),
             is_unproven: true,
         })?
+    }
+
+    /// Returns the settings of that server, if there is one.
+    pub(crate) fn email_destination(&self, organiser: &str) -> Option<DestinationConfig> {
+        Some(self.dispatcher().default_route(organiser).ok()?.config.clone())
     }
 
     /// Fails if an organiser has a mail server, but no server may carry its buyers' sign-in links.

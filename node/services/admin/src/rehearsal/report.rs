@@ -136,7 +136,7 @@ mod tests {
     #[test]
     fn every_step_has_a_title_and_every_cause_a_remedy() {
         let languages = onsale_post::Languages::default();
-        for file in ["accounts", "browser", "console", "proxy", "run", "shop", "steps"] {
+        for file in ["accounts", "browser", "console", "proxy", "run", "sender", "shop", "steps"] {
             let path = format!("{}/src/rehearsal/{file}.rs", env!("CARGO_MANIFEST_DIR"));
             let code = std::fs::read_to_string(path).unwrap().replace([' ', '\n'], "").replace("unproven(", "failed(");
             for (call, table) in [(".set(\"", "step"), ("failed(\"", "cause"), ("failed(\"", "remedy")] {

@@ -19,7 +19,7 @@ use prost::Message as _;
 
 use super::report::reads_private;
 use super::steps::{Steps, Verdict, failed, has_failed, reported, require, unproven};
-use super::{accounts, console, shop};
+use super::{accounts, console, sender, shop};
 use crate::Admin;
 use crate::money::payment_accounts::trial_terms;
 
@@ -27,6 +27,7 @@ use crate::money::payment_accounts::trial_terms;
 const TIMEOUT: Duration = Duration::from_secs(24);
 /// Below the map's limit for one result.
 const STEPS_BYTES_MAX: usize = 30_000;
+const SELECTOR_BYTES_MAX: usize = 100;
 
 impl Admin {
     pub async fn rehearse_sale(
@@ -44,6 +45,13 @@ impl Admin {
                 known.into_iter().find(|it| onsale_units::email::to_ascii(it).is_ok()).unwrap_or_default().into();
         } else if let Err(reason) = onsale_units::email::to_ascii(&request.to) {
             return Err(Problem::bad_request(format!("to: is not a valid email address, because {reason}")).into());
+        }
+        // Providers show the record's whole name.
+        request.dkim_selector = request.dkim_selector.split("._domainkey").next().unwrap_or_default().trim().into();
+        let is_label = |it: u8| it.is_ascii_alphanumeric() || b"-_.".contains(&it);
+        if request.dkim_selector.len() > SELECTOR_BYTES_MAX || !request.dkim_selector.bytes().all(is_label) {
+            let reason = "dkim_selector: must be the part of the DKIM record's name before ._domainkey";
+            return Err(Problem::bad_request(reason).into());
         }
         self.admit_account_test(&entry.organiser)?;
         let permit = self.sale_rehearsals.permits.take(&entry.organiser, &caller.key_id);
@@ -90,9 +98,9 @@ impl Admin {
         let mut providers = self.providers().named_by_event(SaleId(event_id));
         providers.retain(|_| !checklist.is_free);
 
-        let mut general: [Steps; 5] = Default::default();
+        let mut general: [Steps; 6] = Default::default();
         let mut by_account = Vec::from_iter(providers.iter().map(|_| <[Steps; 2]>::default()));
-        let [event, storefront, console, email, backup] = &mut general;
+        let [event, storefront, console, email, records, backup] = &mut general;
         event.set("event", self.event_verdict(entry, checklist, opens_ms));
         event.set("payment_methods", self.methods_verdict(entry, checklist));
         event.set("nodes", self.nodes_verdict());
@@ -105,6 +113,7 @@ impl Admin {
             shop::rehearse(self, event_id, checklist, storefront).boxed(),
             console::rehearse(self, console).boxed(),
             async { email.set("email", self.email_verdict(entry, checklist, request).await) }.boxed(),
+            sender::rehearse(self, &entry.organiser, &request.dkim_selector, records).boxed(),
             async { backup.set("backup", self.backup_verdict().await) }.boxed(),
         ];
         for (provider, [remote, own]) in providers.iter().zip(&mut by_account) {

@@ -111,7 +111,11 @@ impl Admin {
         if owners.is_empty() {
             owners = self.owner_addresses("");
         }
-        let request = StartRehearsal { to: owners.first().cloned().unwrap_or_default(), language: language.into() };
+        let request = StartRehearsal {
+            to: owners.first().cloned().unwrap_or_default(),
+            language: language.into(),
+            ..Default::default()
+        };
         result.steps = self.run_steps(&entry, &checklist, &request).await?;
         let mut failures = self.rehearsal_report(&result, &checklist, language, false).steps;
         failures.retain(|it| it.verdict == RehearsalVerdict::Failed);

@@ -1,6 +1,7 @@
 //! Mock servers on loopback for the tests of all crates.
 
 pub mod accounts;
+pub mod dns;
 pub mod http;
 pub mod smtp;
 
