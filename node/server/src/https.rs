@@ -8,6 +8,7 @@
 //! ```
 
 mod acme;
+mod identifier;
 mod listener;
 mod renewal;
 mod sites;

@@ -1,5 +1,7 @@
-//! Orders a certificate with the HTTP-01 challenge of ACME (RFC 8555), and explains why an order failed.
+//! Orders a certificate with the HTTP-01 challenge of ACME (RFC 8555), and explains why an order failed. It also
+//! asks the authority when to renew (ARI, RFC 9773).
 
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, SystemTime};
@@ -10,8 +12,8 @@ use futures::future::BoxFuture;
 use http_body_util::{BodyExt as _, Full};
 use hyper::{Method, Request, Response};
 use instant_acme::{
-    Account, AuthorizationStatus, BodyWrapper, BytesResponse, ChallengeType, Error, HttpClient, Identifier, NewAccount,
-    NewOrder, Order, OrderStatus, Problem, RetryPolicy,
+    Account, AuthorizationStatus, BodyWrapper, BytesResponse, CertificateIdentifier, ChallengeType, Error, HttpClient,
+    Identifier, NewAccount, NewOrder, Order, OrderStatus, Problem, RetryPolicy,
 };
 use onsale_auth::trust::Trust;
 use tokio::sync::Mutex;
@@ -34,6 +36,14 @@ pub(super) struct Acme {
 pub(super) struct Failure {
     pub reason: String,
     /// The least time until the next attempt.
+    pub pause_s: u64,
+}
+
+/// What the certificate authority says about a certificate's renewal.
+pub(super) struct Advice {
+    /// It is in the past if the certificate was revoked.
+    pub renew_at_s: u64,
+    /// The time until the authority wants to be asked again.
     pub pause_s: u64,
 }
 
@@ -65,6 +75,22 @@ impl Acme {
         result.map_err(|error| Failure { reason: explain(&error), pause_s })
     }
 
+    /// Returns `None` if the authority gives no advice, or cannot be reached.
+    pub async fn advice(&self, id: &CertificateIdentifier<'_>) -> Option<Advice> {
+        let credentials = serde_json::from_str(&self.store.read(ACCOUNT_FILE)?).ok()?;
+        // A client of its own keeps this response's `Retry-After` from delaying an order.
+        let client = Client { agent: self.client.lock().await.agent.clone(), pause_s: Arc::default() };
+        let account = Account::builder_with_http(Box::new(client)).from_credentials(credentials).await.ok()?;
+        let (info, pause) = account.renewal_info(id).await.ok()?;
+        let window = info.suggested_window;
+        let [start_s, end_s] = [window.start, window.end].map(|it| it.unix_timestamp().max(0) as u64);
+        // Clients spread over the window. A hash keeps the choice the same at every check.
+        let mut hasher = DefaultHasher::new();
+        id.serial.hash(&mut hasher);
+        let offset_s = hasher.finish().checked_rem(end_s.checked_sub(start_s)?).unwrap_or(0);
+        Some(Advice { renew_at_s: start_s + offset_s, pause_s: pause.as_secs() })
+    }
+
     async fn open_order(&self, client: &Client, host: &Host) -> anyhow::Result<Order> {
         let builder = || Account::builder_with_http(Box::new(client.clone()));
         let names = [Identifier::Dns(host.name.clone())];
@@ -72,6 +98,15 @@ impl Acme {
         let stored = self.store.read(ACCOUNT_FILE).unwrap_or_default();
         if let Ok(credentials) = serde_json::from_str(&stored) {
             let account = builder().from_credentials(credentials).await?;
+            // Naming the old certificate exempts a renewal from rate limits. An authority may refuse that, though.
+            let replaced = host.certificate.borrow().as_ref().and_then(|it| it.id.clone());
+            if let Some(id) = replaced {
+                match account.new_order(&NewOrder::new(&names).replaces(id)).await {
+                    Ok(order) => return Ok(order),
+                    Err(Error::Api(it)) if kind(&it) == "rateLimited" => return Err(Error::Api(it).into()),
+                    Err(_) => {}
+                }
+            }
             match account.new_order(&order).await {
                 // The CA has lost or deactivated the account.
                 Err(Error::Api(it)) if matches!(kind(&it), "accountDoesNotExist" | "unauthorized") => {}
@@ -186,5 +221,72 @@ impl HttpClient for Client {
             let result = result.map_err(|error| Error::Other(error.into()))?;
             result.map_err(|error| Error::Other(error.into()))
         })
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_mocks::http::{respond_with, serve};
+    use serde_json::json;
+    use tokio::sync::watch;
+
+    use super::super::store::Certificate;
+    use super::*;
+    use crate::config::https::Site;
+
+    /// The example in RFC 9773. Its serial number needs a leading zero.
+    const ID: &str = "aYhba4dGQEHhs3uEe6CuLN4ByNQ.AIdlQyE";
+    const KEY_ID: &[u8] = b"\x69\x88\x5b\x6b\x87\x46\x40\x41\xe1\xb3\x7b\x84\x7b\xa0\xae\x2c\xde\x01\xc8\xd4";
+
+    fn certificate() -> Certificate {
+        let key = rcgen::KeyPair::generate().unwrap();
+        let mut params = rcgen::CertificateParams::new(["a.example".to_owned()]).unwrap();
+        params.serial_number = Some(0x8765_4321_u64.into());
+        params.key_identifier_method = rcgen::KeyIdMethod::PreSpecified(KEY_ID.into());
+        params.use_authority_key_identifier_extension = true;
+        Certificate::parse(&(key.serialize_pem() + &params.self_signed(&key).unwrap().pem())).unwrap()
+    }
+
+    #[tokio::test]
+    async fn authority_can_ask_for_an_early_renewal_and_refuse_the_replacement() {
+        let orders = Arc::new(AtomicU64::new(0));
+        let counted = Arc::clone(&orders);
+        let address = serve(move |request, stream| {
+            let url = |path: &str| format!("http://{}/{path}", request.header("host"));
+            let (status, body) = match request.route()[..] {
+                [.., "directory"] => {
+                    let [nonce, account, order, info] = ["nonce", "account", "order", "info"].map(url);
+                    (200, json!({ "newNonce": nonce, "newAccount": account, "newOrder": order, "renewalInfo": info }))
+                }
+                [.., "info", ID] => {
+                    let window = json!({ "start": "2020-01-01T00:00:00Z", "end": "2020-01-01T01:00:00Z" });
+                    (200, json!({ "suggestedWindow": window }))
+                }
+                [.., "order"] => {
+                    counted.fetch_add(1, Ordering::SeqCst);
+                    (409, json!({ "type": "urn:ietf:params:acme:error:alreadyReplaced" }))
+                }
+                _ => (200, json!({})),
+            };
+            let head =
+                format!("{status} Mock\r\nreplay-nonce: n\r\nlocation: /a\r\nretry-after: 600\r\nconnection: close");
+            respond_with(stream, &head, body.to_string())
+        });
+        let dir = tempfile::tempdir().unwrap();
+        let config = HttpsConfig { acme_directory: format!("http://{address}/directory"), ..Default::default() };
+        let acme = Acme::new(&config, Store::new(dir.path(), "ca")).unwrap();
+        let host = Host {
+            name: "a.example".into(),
+            site: Site::Shop,
+            certificate: watch::Sender::new(Some(certificate())),
+            challenge: watch::Sender::new(None),
+        };
+        // The first order creates the account. The second names the old certificate, and is then repeated without it.
+        for expected in [1, 3] {
+            assert!(acme.order(&host).await.is_err());
+            assert_eq!(orders.load(Ordering::SeqCst), expected);
+        }
+        let advice = acme.advice(&certificate().id.unwrap()).await.unwrap();
+        assert!((1_577_836_800..1_577_840_400).contains(&advice.renew_at_s) && advice.pause_s > 500);
     }
 }

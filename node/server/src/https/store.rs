@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use anyhow::Context as _;
+use instant_acme::CertificateIdentifier;
 use rustls::pki_types::pem::PemObject as _;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
 use rustls::sign::CertifiedKey;
@@ -72,6 +73,8 @@ impl Store {
 pub struct Certificate {
     pub key: Arc<CertifiedKey>,
     pub validity_s: Range<u64>,
+    /// Its name in requests for renewal information, if it has one.
+    pub id: Option<CertificateIdentifier<'static>>,
 }
 
 impl Certificate {
@@ -81,6 +84,7 @@ impl Certificate {
         let validity_s = chain.first().and_then(onsale_tls::directory::validity_s);
         let private = PrivateKeyDer::from_pem_slice(pem.as_bytes())?;
         Ok(Certificate {
+            id: chain.first().and_then(|leaf| super::identifier::of(leaf)),
             validity_s: validity_s.context("the certificate is malformed")?,
             key: Arc::new(CertifiedKey::from_der(chain, private, &onsale_tls::cryptography())?),
         })
