@@ -5,6 +5,7 @@
 //!
 //! A *leg* is one account's amount in a posting.
 
+pub mod account_query;
 mod custodian;
 pub mod fee_query;
 pub mod holders;

@@ -156,17 +156,15 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
     let payment = wait_for("the account is offered", || site.start_payment(opera.event, "opera").ok());
     site.pay(&env, &payment);
     let webhook = env.webhook();
-    // The fourth node cannot look up the payment's account, so it answers 503 and the provider retries.
+    // The fourth node has no replica, and asks the leader for the payment's account.
     for account in ["opera", "again"] {
-        wait_for("the three replicas accept the webhook", || {
+        wait_for("all nodes accept the webhook", || {
             let nodes = site.local.nodes();
             let replies = nodes.iter().map(|node| {
                 let url = format!("http://{}/payments/{account}/webhook", node.http_address);
                 crate::providers::browser::send("POST", &url, &webhook).status
             });
-            let mut statuses: Vec<_> = replies.collect();
-            statuses.sort_unstable();
-            (statuses == [200, 200, 200, 503]).then_some(())
+            (Vec::from_iter(replies) == [200; 4]).then_some(())
         });
     }
     let route = format!("GET /v1/events/{}/payment-accounts", opera.event);

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::{Basis, Progress};
 use crate::gift_cards::SellsGiftCards;
 use crate::ids::{HoldId, OrderId, PartnerId};
+use crate::ledger::account_query::GetPaymentAccounts;
 use crate::ledger::fee_query::GetFee;
 use crate::orders::Money;
 use crate::organiser::bank::GetTransfers;
@@ -47,6 +48,7 @@ impl Sale {
             GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
             SellsGiftCards::NUMBER => self.answer_as::<SellsGiftCards>(query, now_ms),
             GetFee::NUMBER => self.answer_as::<GetFee>(query, now_ms),
+            GetPaymentAccounts::NUMBER => self.answer_as::<GetPaymentAccounts>(query, now_ms),
             GetPaymentRecords::NUMBER => self.answer_as::<GetPaymentRecords>(query, now_ms),
             GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
             GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),

@@ -1,7 +1,8 @@
 //! Decides which payment account may report on which event, so that one organiser cannot forge another's payments.
 
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::ids::SaleId;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::ledger::account_query::{GetPaymentAccounts, PaymentAccounts};
 use onsale_engine::providers::{Provider, Providers};
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
@@ -43,23 +44,26 @@ impl Admin {
         if !providers.serves(provider, sale) {
             return Ok(false);
         }
-        let Some(payment) = self.local_payment(id).await else {
-            // The answer may depend on which account the payment used, and only a node with a replica can tell.
-            if (!may_collect || providers.is_ambiguous(provider, sale))
-                && map.sales.contains_key(&id.event)
-                && self.router().sales.get(sale).is_none()
-            {
-                let reason = "this node has no replica of the event. Try another node";
-                return Err(Problem::new(Reason::NotReady, reason));
-            }
+        let mut accounts = self.local_payment(id).await.as_ref().map(PaymentAccounts::of);
+        // The answer may depend on which account the payment used. A node without a replica asks the event's leader.
+        if accounts.is_none()
+            && (!may_collect || providers.is_ambiguous(provider, sale))
+            && map.sales.contains_key(&id.event)
+            && self.router().sales.get(sale).is_none()
+        {
+            let read = Box::pin(self.try_event_query(id.event, GetPaymentAccounts { order: OrderId(id.order) })).await;
+            let unread = |_| Problem::new(Reason::NotReady, "the event's leader did not answer. Try again");
+            accounts = read.map_err(unread)?.ok();
+        }
+        let Some(PaymentAccounts { own, collectors }) = accounts else {
             return Ok(may_collect);
         };
-        let has_collected = |charge| payment.provider_of(charge) == provider.name;
-        let is_payments_account = payment.provider == provider.name || payment.charges.iter().any(has_collected);
+        let name = provider.name.as_str();
+        let is_payments_account = own == name || collectors.iter().any(|it| it == name);
         // Another account may report only if neither it nor the payment's account belongs to an organiser. An organiser
         // can connect one merchant twice. Each charge would then be reported twice, and refunded as a duplicate.
         let involves_organiser_account =
-            [payment.provider, provider.name].iter().any(|it| map.payment_accounts.contains_key(it.as_str()));
+            [own.as_str(), name].iter().any(|it| map.payment_accounts.contains_key(*it));
         Ok(is_payments_account || may_collect && !involves_organiser_account)
     }
 }
