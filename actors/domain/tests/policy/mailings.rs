@@ -78,3 +78,16 @@ fn message_reaches_the_buyers_whom_a_cancellation_refunded() {
     assert!(shop.sale.tickets(kept).is_err());
     assert_eq!(holders(&shop.sale, &Filter::default()), [1]);
 }
+
+#[test]
+fn only_a_message_about_a_cancelled_slot_reaches_its_refunded_buyers() {
+    let mut event = TestEvent::example("museum", SaleRules::default(), "2083-02-01T10:00Z").open();
+    let slot = "Entry 2083-03-02 11:00";
+    let order = event.buy(&[event.standing(slot, 1)]).unwrap();
+    event.apply(contact(order)).unwrap();
+    let section = event.section(slot);
+    event.apply(crate::policy::plan::cancel(section)).unwrap();
+    event.apply(Service::SweepOrders).unwrap();
+    assert!(holders(&event.sale, &Filter::default()).is_empty());
+    assert_eq!(holders(&event.sale, &Filter { section: Some(section), ..Filter::default() }), [0]);
+}

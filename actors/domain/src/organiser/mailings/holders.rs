@@ -62,14 +62,21 @@ struct Held {
 }
 
 impl Sale {
-    /// Returns those of the contacts who now hold a matching ticket, or did until the event was cancelled.
+    /// Returns those of the contacts who now hold a matching ticket, or did until the event or the filter's section
+    /// was cancelled.
     pub fn ticket_holders(&self, numbers: &[u32], filter: &Filter, now_ms: u64) -> Holders {
         let holder = |&number: &u32| {
             let entry = self.vault.get(number)?;
             if entry.envelope.tags.mail == 0 || self.owner_of(number) != Some(number) {
                 return None;
             }
-            let (order, held) = (entry.origin.order()?, self.held_by_contact(number, entry)?);
+            let (order, mut held) = (entry.origin.order()?, self.held_by_contact(number, entry)?);
+            if filter.section.is_some_and(|it| self.section_status(it) == SectionStatus::Cancelled) {
+                // A refund does not record ticket types, so any matches.
+                let ticket_type = filter.ticket_type.clone().unwrap_or_default();
+                let lost = self.lost_sections(number, entry).into_iter();
+                held.extend(lost.map(|section| Held { section, ticket_type: ticket_type.clone() }));
+            }
             let starts = held.iter().filter_map(|it| self.matching_start(it, filter, now_ms));
             Some(Holder {
                 number,
@@ -158,6 +165,28 @@ impl Sale {
             .iter()
             .map(|it| Held { section: it.place.section, ticket_type: self.ticket_class(it).kind.to_owned() });
         Some(held.chain(refunded.into_iter().map(|it| it.1)).collect())
+    }
+
+    /// Returns the sections of a contact's tickets that were refunded because a section was cancelled.
+    fn lost_sections(&self, number: u32, entry: &VaultEntry) -> BTreeSet<u16> {
+        let mut orders = Vec::new();
+        match entry.origin {
+            Origin::Order { order } => {
+                orders.extend(
+                    self.exchange_family(order).into_iter().filter(|it| self.buyer_contact(*it) == Some(number)),
+                );
+            }
+            Origin::Recipient { order, place, .. } => {
+                let is_gone = self.tickets(order).unwrap_or_default().iter().all(|it| it.number.place != place);
+                let ticket = self.orders.get(order).map(|it| TicketNumber { order: it.sold.index(), place });
+                let was_theirs = ticket.is_some_and(|it| self.recipient(it) == Some(entry));
+                orders.extend((is_gone && was_theirs).then_some(order));
+            }
+            _ => {}
+        }
+        let refunds_of =
+            |order: OrderId| self.reversals(order).iter().filter(move |it| self.is_section_refund(order, it));
+        orders.into_iter().flat_map(refunds_of).flat_map(|it| &it.seats).map(|seat| seat.0).collect()
     }
 
     /// Returns the last tickets of an order in a cancelled event, unless the buyer returned, exchanged or resold them.
