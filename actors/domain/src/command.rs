@@ -13,6 +13,7 @@ mod table;
 mod abort_import;
 mod accept_gift;
 mod acknowledge_messages;
+mod add_buyer_email;
 mod add_codes;
 mod admit_lost_hold;
 mod adopt_records;

@@ -15,10 +15,13 @@ pub struct EventOptions {
     pub shows_season_code: bool,
     /// How long before their start the holders of tickets get a reminder.
     pub reminder_ms: Option<u64>,
+    /// The policy lists destinations, and the first mail server is to join them.
+    pub awaits_mail_server: bool,
 }
 
 stored!(EventOptions:
     limits
+    [824: 1 awaits_mail_server]
     waitlist_reserve_ms
     questions
     shows_season_code

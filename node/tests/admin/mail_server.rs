@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use onsale_mocks::smtp::{PASSWORD, Smtp};
+use onsale_post::PayloadKind;
 use onsale_server::config::Config;
 use serde_json::{Value, json};
 
@@ -159,4 +160,21 @@ fn sign_in_links_avoid_an_organisers_server_once_it_has_a_competitor() {
     node.put("/v1/mail-server", &shared.settings().to_string());
     assert!(!is_off());
     sign_in("bob@buyer.example", &shared);
+}
+
+#[test]
+fn first_server_emails_the_buyers_of_an_event_that_lists_another_destination() {
+    let node = TestNode::start_with(|config| config.notifications.destinations[0].carries = PayloadKind::Accounting);
+    let path = format!("/v1/events/{}", node.add_event(OPERA));
+    node.put(&format!("{path}/prices"), PRICES);
+    node.put(&format!("{path}/policy"), "notifications = 'mail'");
+    node.post(&format!("{path}/open"), "");
+    let hold = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash", "email": "ada@buyer.example" });
+    node.post(&format!("{path}/counter/orders"), &order.to_string());
+
+    let smtp = Smtp::start();
+    node.put("/v1/mail-server", &smtp.settings().to_string());
+    until("the earlier buyer has the tickets", || smtp.has_email_to("ada@").then_some(()));
+    assert!(!node.get(&format!("{path}/unsafe-settings")).to_string().contains("no_buyer_email"));
 }

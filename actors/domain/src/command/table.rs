@@ -336,6 +336,9 @@ with_organiser_commands! {
     129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
         { since_ms: u64, to_ms: u64 }
         seasons: Ok(()), apply: sale.skip_gap(*since_ms, *to_ms, changes);
+    144 AddBuyerEmail "add_buyer_email" Leader Neither Repeated Other 5 =>
+        { destination: String, next: u32 }
+        seasons: Ok(()), apply: sale.add_buyer_email(destination, *next);
     148 SetClockOffset "set_clock_offset" Leader Neither Repeated Other 5 =>
         { last_ms: u64, offset_ms: u64 }
         seasons: Ok(()), apply: sale.set_clock_offset(*last_ms, *offset_ms);

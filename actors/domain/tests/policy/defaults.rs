@@ -11,7 +11,12 @@ use crate::policy::shop::{DAY_MS, START_MS, Shop, context};
 
 fn safe() -> PolicyDefaults {
     let email = DefaultEmail { destination: "email".into(), alternatives: vec!["email".into()], is_added: true };
-    PolicyDefaults { refunds_until: RefundEnd::Start, waitlist_reserve_ms: Some(60_000), email: Some(email) }
+    PolicyDefaults {
+        refunds_until: RefundEnd::Start,
+        waitlist_reserve_ms: Some(60_000),
+        email: Some(email),
+        adds_later_email: None,
+    }
 }
 
 fn parse(text: &str, defaults: PolicyDefaults) -> Result<(Policy, EventOptions), String> {
@@ -72,6 +77,26 @@ fn stored_values_outlast_an_edit_unless_the_old_file_chose_them() {
         assert_eq!(options.waitlist_reserve_ms.is_none(), is_kept);
         assert_eq!(policy.destinations == ["accounting"], is_kept);
     }
+}
+
+#[test]
+fn first_mail_server_joins_a_list_that_was_saved_without_one() {
+    let list = "notifications = 'accounting'";
+    let no_server = || PolicyDefaults { email: None, adds_later_email: Some(true), ..safe() };
+    assert!(!parse(&format!("{list}\nbuyer_email = false"), no_server()).unwrap().1.awaits_mail_server);
+    let (old_policy, old_options) = parse(list, PolicyDefaults::default()).unwrap();
+    assert!(!parse(list, no_server().kept_by(&old_policy, &old_options)).unwrap().1.awaits_mail_server);
+
+    let (policy, options) = parse(list, no_server()).unwrap();
+    assert_eq!(parse(list, safe().kept_by(&policy, &options)).unwrap().0.destinations, ["email", "accounting"]);
+    let mut shop = Shop::new("");
+    shop.run(Service::for_policy(Arc::new(policy), options));
+    shop.buy(1, "");
+    for destination in ["email", "second"] {
+        shop.run(Service::AddBuyerEmail { destination: destination.into(), next: 0 });
+        assert_eq!(shop.sale.policy().destinations, ["email", "accounting"]);
+    }
+    assert!(shop.sale.position("email").unwrap().next < shop.sale.outbox_len());
 }
 
 #[test]

@@ -113,6 +113,7 @@ pub(super) fn all() -> Vec<Service> {
         PostponeEvent { starts_at_ms: 14, answer_until_ms: 13 },
         SweepOrders,
         SkipGap { since_ms: 16, to_ms: 17 },
+        AddBuyerEmail { destination: text("shop"), next: 2 },
         SetClockOffset { last_ms: 16, offset_ms: 0 },
         AppendToTill { change: Box::new(onsale_domain::organiser::tills::Session { steps: vec![Default::default()], ..Default::default() }) },
         PutHall { hall: Box::default() },

@@ -20,6 +20,7 @@ pub(crate) const GENERATORS: &[Generator] = &[
     (1, ask_question),
     (2, record_holder),
     (1, exclude_partner),
+    (1, add_buyer_email),
     (2, change_phase),
     (8, |d| rehearse(&d.at(REHEARSAL)?)),
 ];
@@ -53,6 +54,14 @@ fn exclude_partner(d: &Draw<'_>) -> Option<()> {
     d.send(Service::SetSellers { sellers })?;
     d.send(Service::AdmitLostHold { hold_key: 5 })?;
     d.send(Service::SetSellers { sellers: Default::default() })
+}
+
+fn add_buyer_email(d: &Draw<'_>) -> Option<()> {
+    let options = onsale_domain::options::EventOptions { awaits_mail_server: true, ..d.sale.options().clone() };
+    let mut policy = std::sync::Arc::clone(d.sale.policy());
+    let destination = std::sync::Arc::make_mut(&mut policy).destinations.pop()?;
+    d.send(Service::for_policy(policy, options))?;
+    d.send(Service::AddBuyerEmail { destination, next: 0 })
 }
 
 fn record_holder(d: &Draw<'_>) -> Option<()> {

@@ -105,6 +105,7 @@ fn read_with<'t>(
             let mut fields = Fields::root(&table);
             policy = parser.policy(text, &mut fields);
             options = parser.options(&mut fields);
+            options.awaits_mail_server = parser.awaits_mail_server(&policy, &mut fields);
             fields.finish(&mut parser.reader);
         }
     }
@@ -271,6 +272,12 @@ impl Parser<'_> {
             }
         }
         (names, false)
+    }
+
+    fn awaits_mail_server(&self, policy: &Policy, fields: &mut Fields<'_, '_>) -> bool {
+        let wants_email = fields.get("buyer_email").and_then(|value| value.get_ref().as_bool());
+        let is_added = self.cx.defaults.adds_later_email.map(|default| wants_email.unwrap_or(default));
+        !policy.destinations.is_empty() && is_added == Some(true)
     }
 
     fn destinations(&mut self, value: Option<&Value<'_>>) -> Vec<String> {

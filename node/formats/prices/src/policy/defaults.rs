@@ -12,6 +12,9 @@ pub struct PolicyDefaults {
     pub waitlist_reserve_ms: Option<u64>,
     /// `None`: the event has no mail server.
     pub email: Option<DefaultEmail>,
+    /// Whether the first mail server joins a list of `notifications` that omits `buyer_email`. `None` if there is a
+    /// server already, or if none can join later.
+    pub adds_later_email: Option<bool>,
 }
 
 /// Until when a buyer gets a full refund if a policy has no refund tiers.
@@ -66,8 +69,11 @@ impl PolicyDefaults {
         if options.waitlist_reserve_ms.is_none() && omits(&["waiting_list"]) {
             self.waitlist_reserve_ms = None;
         }
-        if let Some(email) = self.email.as_mut().filter(|it| it.is_missing_from(policy) && omits(&["buyer_email"])) {
-            email.is_added = false;
+        if !policy.destinations.is_empty() && !options.awaits_mail_server && omits(&["buyer_email"]) {
+            self.adds_later_email = self.adds_later_email.and(Some(false));
+            if let Some(email) = self.email.as_mut().filter(|it| it.is_missing_from(policy)) {
+                email.is_added = false;
+            }
         }
         self
     }

@@ -32,6 +32,7 @@ impl Parser<'_> {
         EventOptions {
             questions: self.questions(fields.get("question")),
             limits: self.checkout_limits(fields),
+            awaits_mail_server: false,
             shows_season_code: self.flag(fields.get("season_code")),
             reminder_ms: self.table(fields.get("event_reminder"), |parser, fields| {
                 let max_ms = onsale_domain::organiser::mailings::REMINDER_MS_MAX;

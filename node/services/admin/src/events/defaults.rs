@@ -75,6 +75,7 @@ impl Admin {
         PolicyDefaults {
             refunds_until: defaults::REFUNDS_UNTIL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
+            adds_later_email: email.is_none().then_some(true),
             email,
         }
     }

@@ -61,6 +61,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
         ProvisionalDates => vec![],
         ExpiringTexts => when(|sale, _| sale.text_terms().next().is_some()),
+        AwaitedMailServer => vec![],
         DailyQuotas => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],

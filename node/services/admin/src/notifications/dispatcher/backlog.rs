@@ -43,6 +43,7 @@ pub(crate) async fn run(admin: Arc<Admin>) {
             {
                 // A failure is repeated in the next full round.
                 _ = timeout(TIMEOUT, rewind(&replica)).await;
+                _ = timeout(TIMEOUT, add_buyer_email(&admin, &event.organiser, &replica)).await;
             }
         }
     }
@@ -50,8 +51,8 @@ pub(crate) async fn run(admin: Arc<Admin>) {
 
 /// Makes an event's skipped emails pending again. Returns `None` if that may have failed.
 pub(crate) async fn rewind(sale: &SaleHandle) -> Option<()> {
-    let read = sale
-        .read_or_cached(|sale, now_ms| Some((first_skipped(sale, now_ms)?, now_ms)), |_: &ArchiveSummary| Some(None));
+    let skipped = |sale: &Sale, now_ms| Some((first_skipped(sale, sale.position(NO_SERVER)?.next, now_ms)?, now_ms));
+    let read = sale.read_or_cached(skipped, |_: &ArchiveSummary| Some(None));
     let Some((next, now_ms)) = read.await.ok()? else {
         return Some(());
     };
@@ -59,9 +60,21 @@ pub(crate) async fn rewind(sale: &SaleHandle) -> Option<()> {
     propose_with_key(sale, new_key(now_ms).ok()?, command.into()).await.then_some(())
 }
 
-/// Returns the outbox index from which messages are worth sending, if any of them was skipped.
-fn first_skipped(sale: &Sale, now_ms: u64) -> Option<u32> {
-    let position = sale.position(NO_SERVER)?;
+/// Adds the default server to a policy that has been waiting for one.
+async fn add_buyer_email(admin: &Admin, organiser: &str, sale: &SaleHandle) -> Option<()> {
+    let read = |sale: &Sale, now_ms| {
+        let end = sale.options().awaits_mail_server.then(|| sale.outbox_len())?;
+        Some((Arc::clone(sale.policy()), first_skipped(sale, end, now_ms).unwrap_or(end), now_ms))
+    };
+    let (policy, next, now_ms) = sale.read_or_cached(read, |_: &ArchiveSummary| Some(None)).await.ok()??;
+    // A partner's own server may already be listed.
+    let email = admin.policy_defaults(organiser).email.filter(|it| it.is_missing_from(&policy))?;
+    let command = Service::AddBuyerEmail { destination: email.destination, next };
+    propose_with_key(sale, new_key(now_ms).ok()?, command.into()).await.then_some(())
+}
+
+/// Returns the outbox index from which messages are worth sending, if any before `end` was skipped.
+fn first_skipped(sale: &Sale, end: u32, now_ms: u64) -> Option<u32> {
     if sale.event_ends_ms().is_some_and(|ends_ms| ends_ms <= now_ms) {
         return None;
     }
@@ -71,5 +84,5 @@ fn first_skipped(sale: &Sale, now_ms: u64) -> Option<u32> {
         let entry = sale.outbox_entry(*index);
         entry.is_some_and(|it| it.delivered & email == 0 && now_ms.saturating_sub(it.at_ms) < AGE_MAX_MS)
     };
-    (0..position.next).rev().take_while(is_skipped).last()
+    (0..end).rev().take_while(is_skipped).last()
 }
