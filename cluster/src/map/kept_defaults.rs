@@ -7,7 +7,8 @@ use super::{Map, MapRejection};
 use crate::level::{self, Level};
 
 /// What an upgrade to `level::KEPT_DEFAULTS` keeps. Replay depends on this list, so a later level needs its own.
-const KEPT: &[KeptDefault] = &[KeptDefault::OpenMetrics, KeptDefault::OptionalSecondFactor, KeptDefault::Plaintext];
+const KEPT: &[KeptDefault] =
+    &[KeptDefault::OpenMetrics, KeptDefault::OptionalSecondFactor, KeptDefault::Plaintext, KeptDefault::UnlimitedEmail];
 
 impl Map {
     /// Returns whether an earlier release's default still applies.

@@ -39,6 +39,7 @@ use onsale_units::Message;
 use prometheus::Registry;
 use tokio::sync::watch;
 
+pub(crate) use self::destination::lacks_quota;
 pub(super) use self::destination::{Destination, known_quota, storable};
 pub(crate) use self::mail_servers::STORED_SERVER;
 use self::metrics::DeliveryMetrics;

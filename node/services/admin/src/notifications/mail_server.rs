@@ -90,6 +90,18 @@ impl Admin {
         Ok(put)
     }
 
+    /// Returns the daily quota of a mail server that lacks one. An upgraded installation assumes none at first.
+    pub(crate) fn assumed_quota(&self) -> Option<u32> {
+        (!self.map().keeps(onsale_cluster::map::KeptDefault::UnlimitedEmail)).then_some(defaults::EMAILS_PER_DAY)
+    }
+
+    /// Returns whether the configuration or the console has a mail server whose quota is neither set nor known.
+    pub(crate) fn has_server_without_quota(&self) -> bool {
+        let is_unknown = |it: &PutMailServer| known_quota(&format!("smtp://{}", it.host), &it.username).is_none();
+        self.parts.settings.destinations.iter().any(super::dispatcher::lacks_quota)
+            || self.map().mail_servers.values().any(|it| it.per_day.is_none() && is_unknown(it))
+    }
+
     /// Returns the quota to store, if the request names one or the provider is new and unknown.
     fn daily_quota(
         &self,

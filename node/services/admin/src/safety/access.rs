@@ -16,8 +16,11 @@ use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office};
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
-const DROPPABLE: [(&str, KeptDefault); 2] =
-    [("open_metrics", KeptDefault::OpenMetrics), ("optional_second_factor", KeptDefault::OptionalSecondFactor)];
+const DROPPABLE: [(&str, KeptDefault); 3] = [
+    ("open_metrics", KeptDefault::OpenMetrics),
+    ("optional_second_factor", KeptDefault::OptionalSecondFactor),
+    ("unlimited_email", KeptDefault::UnlimitedEmail),
+];
 
 impl Admin {
     pub(super) fn unsafe_access_settings(&self, caller: &Operator) -> Vec<UnsafeSetting> {
@@ -36,6 +39,9 @@ impl Admin {
                 }
                 KeptDefault::OptionalSecondFactor if !settings.has_local_console => {
                     (message!("unsafe.factor"), message!("unsafe.factor_fix"))
+                }
+                KeptDefault::UnlimitedEmail if self.has_server_without_quota() => {
+                    (message!("unsafe.quota"), message!("unsafe.quota_fix"))
                 }
                 _ => continue,
             };

@@ -18,7 +18,7 @@ use onsale_post::{Adapter, Cause, DeliveryError, DestinationConfig, EmailSection
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
-pub(crate) use self::bulk::known_quota;
+pub(crate) use self::bulk::{known_quota, lacks_quota};
 use super::basket::{self, Sections};
 use super::metrics::DeliveryMetrics;
 use super::queue::{Job, Outcome};

@@ -190,7 +190,7 @@ impl Sender {
             };
             let mut turn = None;
             if let Some(route) = route {
-                let Ok(granted) = timeout_at(deadline, route.bulk_turn()).await else {
+                let Ok(granted) = timeout_at(deadline, route.bulk_turn(self.admin.assumed_quota())).await else {
                     break;
                 };
                 turn = Some(granted.map_err(|reason| Problem::new(Reason::Busy, reason))?);

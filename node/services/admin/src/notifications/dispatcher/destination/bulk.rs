@@ -49,9 +49,16 @@ impl Share {
 }
 
 /// Returns four fifths of a destination's daily quota, if it has one.
-fn daily_share(config: &DestinationConfig) -> Option<usize> {
-    let quota = config.per_day.or_else(|| known_quota(&config.to, &config.user))?;
+fn daily_share(config: &DestinationConfig, assumed: Option<u32>) -> Option<usize> {
+    let quota =
+        if lacks_quota(config) { assumed } else { config.per_day.or_else(|| known_quota(&config.to, &config.user)) }?;
     (quota > 0).then_some((quota - quota / 5) as usize)
+}
+
+/// Returns whether a destination is a mail server whose daily quota is neither set nor known.
+pub(crate) fn lacks_quota(config: &DestinationConfig) -> bool {
+    let is_server = config.to.to_ascii_lowercase().starts_with("smtp");
+    is_server && config.per_day.is_none() && known_quota(&config.to, &config.user).is_none()
 }
 
 /// Returns how many emails a known provider takes from one mailbox in a day. `server` is its URL.
@@ -74,8 +81,9 @@ fn count_turn(recent: &mut VecDeque<Instant>, max: usize, now: Instant) -> Resul
 }
 
 impl Destination {
-    /// Waits until there is spare capacity. The caller may give up at any time.
-    pub(crate) async fn bulk_turn(self: Arc<Self>) -> Result<Turn, &'static str> {
+    /// Waits until there is spare capacity. The caller may give up at any time. `assumed_quota` applies to a mail server
+    /// that lacks one.
+    pub(crate) async fn bulk_turn(self: Arc<Self>, assumed_quota: Option<u32>) -> Result<Turn, &'static str> {
         if let BreakerState::Open | BreakerState::HeldOpen = self.breaker.current_state() {
             return Err("the mail server's circuit breaker is open");
         }
@@ -89,7 +97,7 @@ impl Destination {
             sleep_until(start).await;
         }
         let connection = Arc::clone(&self.connections).acquire_owned().await.map_err(|_| STOPPING)?;
-        if let Some(max) = daily_share(&self.config) {
+        if let Some(max) = daily_share(&self.config, assumed_quota) {
             let mut recent = self.bulk.recent.lock().await;
             count_turn(&mut recent, max, Instant::now())?;
         }
@@ -133,14 +141,20 @@ mod tests {
     #[test]
     fn mailings_leave_a_part_of_the_daily_quota() {
         let share = |to: &str, per_day| {
-            daily_share(&DestinationConfig {
-                to: to.into(),
-                user: "box@opera.example".into(),
-                per_day,
-                ..Default::default()
-            })
+            daily_share(
+                &DestinationConfig { to: to.into(), user: "box@opera.example".into(), per_day, ..Default::default() },
+                Some(1_000),
+            )
         };
-        assert_eq!([None, Some(0), Some(300)].map(|it| share("smtps://mail.example", it)), [None, None, Some(240)]);
+        assert_eq!(
+            [None, Some(0), Some(300)].map(|it| share("smtps://mail.example", it)),
+            [Some(800), None, Some(240)]
+        );
+        assert_eq!(share("https://hooks.example", None), None);
+        assert_eq!(
+            daily_share(&DestinationConfig { to: "smtps://mail.example".into(), ..Default::default() }, None),
+            None
+        );
         let max = share("smtps://SMTP.gmail.com", None).unwrap();
         let (mut recent, now) = (VecDeque::new(), Instant::now());
         let granted = (0..2_000).filter(|_| count_turn(&mut recent, max, now).is_ok()).count();
