@@ -600,7 +600,7 @@ console-detail-team-status = the URL { $url } answered with status { $status }. 
 console-detail-team-stranger = the address { $email } is not in the team, or its role cannot use this provider. Use your password, or ask for an invitation
 console-detail-team-temporary = only somebody whose access has no end date can change single sign-on
 console-detail-team-unknown = there is no such team member
-console-detail-team-unverified = the provider sent no verified email address. Verify yours there, or have its administrator add the email claim. In Keycloak, they can turn on Email verified for you. authentik needs an email scope mapping that sets email_verified
+console-detail-team-unverified = the provider sent no verified email address. Verify yours there, or have its administrator add the email claim. In Keycloak, they can turn on Email verified for you. authentik needs an email scope mapping that sets email_verified, and Microsoft Entra ID the optional claim xms_edov
 # $name is quoted.
 console-detail-terms-added = { $name } has generated or imported promo codes. Withdraw them first
 console-detail-terms-amount = is not a valid amount: write it like 65 or 65.00
@@ -713,6 +713,8 @@ console-detail-unsafe-factor = the password of a manager or an operator is enoug
 console-detail-unsafe-factor_fix = make them set up a second factor before they continue
 console-detail-unsafe-quota = a message or a campaign can use up a mail server's daily quota, so that tickets wait
 console-detail-unsafe-quota_fix = assume 1,000 emails a day for each server that has no quota. Enter a higher one first, if its provider allows more
+console-detail-unsafe-sign_on = anybody who can choose their address at this provider can sign in as a member
+console-detail-unsafe-sign_on_fix = accept only addresses that it marks as verified. In Microsoft Entra ID, add the optional claim xms_edov first
 console-detail-unsafe-plaintext = TLS is off, so keys and sales cross the network as plain text
 console-detail-unsafe-plaintext_fix = run `onsale certs init`, and set tls.directory on each node
 console-detail-unsafe-key = this box-office key reads the barcodes and buyers of other partners' orders

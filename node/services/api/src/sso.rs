@@ -14,6 +14,9 @@ pub struct SetIdentityProvider {
     pub client_id: String,
     /// If absent, the stored secret is kept, unless the issuer or the client ID changes. Empty for a public client.
     pub client_secret: Option<String>,
+    /// Accepts an address that the provider does not mark as verified. This is unsafe if its users can choose their
+    /// address. If absent, it is false, or stays as it is for the same issuer.
+    pub trust_unverified_email: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -23,6 +26,7 @@ pub struct IdentityProvider {
     pub issuer: String,
     pub client_id: String,
     pub has_secret: bool,
+    pub trust_unverified_email: bool,
     /// The value of `http.public_url`, which may be empty. The redirect URI is the console's URL plus `/sso/callback`.
     pub console_url: String,
 }

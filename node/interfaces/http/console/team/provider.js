@@ -3,7 +3,7 @@
 import { get, send, url, withQuery } from "../api.js";
 import { formDialog, notify, submit } from "../ask.js";
 import { badge, copyable, panel } from "../components.js";
-import { bar, button, h, input, mutedText } from "../dom.js";
+import { bar, button, check, h, input, mutedText } from "../dom.js";
 import { t } from "../text.js";
 
 /**
@@ -38,9 +38,12 @@ export async function providerPanel({ signal, may, reload }, organiser) {
           { type: "password", autocomplete: "new-password" },
           provider.has_secret ? t("sso.secret.kept") : undefined,
         ),
+        check(t("sso.unverified"), "unverified", provider.trust_unverified_email),
       ],
-      ({ name, issuer, client_id, client_secret }, key) =>
-        send("PUT", path, { name, issuer, client_id, client_secret: client_secret || undefined }, key).then(onSaved),
+      ({ name, issuer, client_id, client_secret, unverified }, key) => {
+        const body = { name, issuer, client_id, client_secret: client_secret || undefined };
+        return send("PUT", path, { ...body, trust_unverified_email: Boolean(unverified) }, key).then(onSaved);
+      },
       submit(t("save")),
     );
   const turnOff = () =>

@@ -62,6 +62,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         ProvisionalDates => vec![],
         ExpiringTexts => when(|sale, _| sale.text_terms().next().is_some()),
         AwaitedMailServer => vec![],
+        VerifiedSignOn => vec![],
         DailyQuotas => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],

@@ -9,7 +9,7 @@ use onsale_cluster::level;
 use onsale_cluster::map::{ApiKey, KeptDefault, Map};
 use onsale_proto::log::v1::map_change::Change;
 use onsale_units::{Message, message};
-use serde_json::Value;
+use serde_json::{Value, json};
 
 use crate::team::partners::roles_of;
 use crate::team::usernames::{self, organiser_of};
@@ -54,6 +54,25 @@ impl Admin {
             let subject = holder.map_or_else(|| id.to_owned(), |holder| format!("{holder} ({id})"));
             let path = format!("/v1/keys/{}/all-orders", onsale_units::url::percent_encode(id));
             add("key_for_all_orders", subject, (message!("unsafe.key"), message!("unsafe.key_fix")), path);
+        }
+        let providers = map.identity_providers.values();
+        for provider in providers.filter(|it| caller.can_access(&it.organiser) && !it.requires_verified_email) {
+            let path =
+                format!("/v1/identity-provider?organiser={}", onsale_units::url::percent_encode(&provider.organiser));
+            let body = json!({
+                "name": provider.name,
+                "issuer": provider.issuer,
+                "client_id": provider.client_id,
+                "trust_unverified_email": false,
+            });
+            found.push(UnsafeSetting {
+                kind: "unverified_sign_on".to_owned(),
+                event_id: None,
+                subject: provider.name.clone(),
+                risk: message!("unsafe.sign_on"),
+                remedy: message!("unsafe.sign_on_fix"),
+                fix: Some(SafetyFix::new("PUT", path, body)),
+            });
         }
         if caller.organiser.is_none() && settings.serves_plaintext {
             let (risk, remedy) = (message!("unsafe.plaintext"), message!("unsafe.plaintext_fix"));

@@ -18,6 +18,7 @@ use onsale_auth::issuer::{Claims, IssuerConfig};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password;
 use onsale_auth::role::Right;
+use onsale_domain::Feature;
 use onsale_engine::master_key::sign_on_context;
 use onsale_proto::log::v1::PutIdentityProvider;
 use onsale_proto::log::v1::map_change::Change;
@@ -54,6 +55,7 @@ impl Admin {
         let stored = self.stored_provider(&organiser(requested, caller)?.unwrap_or_default()).unwrap_or_default();
         Ok(IdentityProvider {
             has_secret: !stored.sealed_secret.is_empty(),
+            trust_unverified_email: !stored.issuer.is_empty() && !stored.requires_verified_email,
             name: stored.name,
             issuer: stored.issuer,
             client_id: stored.client_id,
@@ -74,6 +76,7 @@ impl Admin {
         self.must_not_outlive(caller, 0).map_err(|problem| problem.with_explanation(message!("team.temporary")))?;
         self.require_confirmation()?;
         let mut put = PutIdentityProvider { organiser: owner.clone(), ..Default::default() };
+        let mut choices = Vec::new();
         if let Some(request) = request {
             for (field, text) in
                 [("name", &request.name), ("issuer", &request.issuer), ("client_id", &request.client_id)]
@@ -88,6 +91,16 @@ impl Admin {
             let (client, id) = (self.stored_client(&put), format!("{STORED}{owner}"));
             let document = self.call_provider(&id, Reason::BadRequest, move || client.discover());
             put.issuer = document.await?.issuer;
+            let same_issuer = self.stored_provider(&owner).filter(|old| old.issuer == put.issuer);
+            let trusted_before = same_issuer.is_some_and(|old| !old.requires_verified_email);
+            let is_available = Feature::VerifiedSignOn.is_active_at(self.map().log_level());
+            if request.trust_unverified_email == Some(false) && trusted_before {
+                self.require_level(Feature::VerifiedSignOn.level())?;
+            }
+            put.requires_verified_email = is_available && !request.trust_unverified_email.unwrap_or(trusted_before);
+            if is_available && !put.requires_verified_email && !trusted_before {
+                choices.push("single sign-on with unverified addresses");
+            }
             // An omitted secret keeps the stored one, but only for the same issuer and client, so that it is never sent
             // to another provider.
             let unchanged_provider =
@@ -107,7 +120,8 @@ impl Admin {
                 }
             };
         }
-        self.change_for_organiser(&owner, Change::PutIdentityProvider(put)).await
+        let change = Box::pin(self.change_for_organiser(&owner, Change::PutIdentityProvider(put)));
+        self.choose_unsafely(&owner, &choices, change).await
     }
 
     /// Lists the sign-in buttons. If several organisers share the cluster, an organiser's provider appears only on
@@ -152,8 +166,10 @@ impl Admin {
 
     async fn member_session(&self, owner: &str, claims: &Claims, lifetime: Duration) -> Result<Token, Problem> {
         let refuse = |reason: Message| Problem::new(Reason::Unauthenticated, reason);
+        let trusts_any = self.stored_provider(owner).is_some_and(|it| !it.requires_verified_email);
+        let email = if trusts_any { claims.email() } else { claims.verified_email() };
         // Normalising the local part could turn a look-alike address into a member's.
-        let email = claims.email().filter(|email| email.split('@').next().is_some_and(str::is_ascii));
+        let email = email.filter(|email| email.split('@').next().is_some_and(str::is_ascii));
         let name = email.and_then(|email| team::username(email).ok());
         let name = name.ok_or_else(|| refuse(message!("team.unverified")))?;
         let map = self.map();

@@ -65,8 +65,18 @@ impl Claims {
 
     /// Returns the email address, unless the provider marks it as unverified. Some providers send no such mark.
     pub fn email(&self) -> Option<&str> {
-        let is_true = |value: &Value| value.as_bool() == Some(true) || value.as_str() == Some("true");
-        self.text("email").filter(|_| self.more.get("email_verified").is_none_or(is_true))
+        self.text("email").filter(|_| self.is_email_verified() != Some(false))
+    }
+
+    /// Returns the email address only if the provider marks it as verified.
+    pub fn verified_email(&self) -> Option<&str> {
+        self.text("email").filter(|_| self.is_email_verified() == Some(true))
+    }
+
+    fn is_email_verified(&self) -> Option<bool> {
+        // The second claim is that of Microsoft Entra ID.
+        let mark = self.more.get("email_verified").or(self.more.get("xms_edov"))?;
+        Some(mark.as_bool() == Some(true) || matches!(mark.as_str(), Some("true" | "1")))
     }
 
     /// Returns `NAME (SUBJECT at ISSUER)`. People may be able to change their name, but not their subject.
@@ -137,6 +147,21 @@ mod tests {
             let person = read(&config, claims);
             assert_eq!(person.role, Role::Scanner);
             assert_eq!(person.organiser.as_deref(), Some("Opera"));
+        }
+    }
+
+    #[test]
+    fn address_without_a_mark_is_not_verified() {
+        for (mut more, is_given, is_verified) in [
+            (json!({}), true, false),
+            (json!({ "email_verified": true }), true, true),
+            (json!({ "xms_edov": true }), true, true),
+            (json!({ "xms_edov": false }), false, false),
+        ] {
+            more["email"] = "a@b.test".into();
+            let more = serde_json::from_value(more).unwrap();
+            let claims = Claims { iss: "idp".into(), sub: "7".into(), aud: Value::Null, exp: 0.0, nbf: None, more };
+            assert_eq!((claims.email().is_some(), claims.verified_email().is_some()), (is_given, is_verified));
         }
     }
 

@@ -142,6 +142,8 @@ impl Client {
             && let Some(upn) = claims.more.get("upn").cloned()
         {
             claims.more.entry("email".into()).or_insert(upn);
+            // Its addresses come from the same directory.
+            claims.more.entry("email_verified".into()).or_insert(true.into());
         }
         Ok(claims)
     }

@@ -50,6 +50,7 @@ console-sso-on = On
 console-sso-or = or
 console-sso-platform = The platform (operators, auditors, SREs)
 console-sso-register = At your provider, register a web application with this redirect URI. Then enter the details that you get.
+console-sso-unverified = Accept addresses that the provider does not mark as verified (unsafe)
 console-sso-secret = Client secret
 console-sso-secret-kept = Leave blank to keep it. Enter it again if you change the issuer or the client.
 console-team-edit = Edit { $name }

@@ -50,6 +50,7 @@ console-sso-on = 已启用
 console-sso-or = 或
 console-sso-platform = 平台（运营管理员、审计员、运维）
 console-sso-register = 请在身份提供方处用以下重定向 URI 注册一个 Web 应用，然后填写获得的信息。
+console-sso-unverified = 接受身份提供方未标记为已验证的邮箱（不安全）
 console-sso-secret = 客户端密钥
 console-sso-secret-kept = 留空则保持不变。更换颁发者或客户端后需重新输入。
 console-team-edit = 编辑 { $name }

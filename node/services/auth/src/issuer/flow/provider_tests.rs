@@ -118,7 +118,7 @@ fn invalid_access_token_gives_no_role() {
 
 #[test]
 fn principal_name_is_an_address_only_at_ad_fs() {
-    assert_eq!(sign_in(ad_fs(), "role").unwrap().0.email(), Some("staff@opera.example"));
+    assert_eq!(sign_in(ad_fs(), "role").unwrap().0.verified_email(), Some("staff@opera.example"));
     let other = Provider { id: ad_fs().id, ..keycloak() };
     assert_eq!(sign_in(other, "role").unwrap().0.email(), None);
 }
