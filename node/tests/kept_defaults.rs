@@ -30,7 +30,9 @@ fn upgrade_keeps_open_metrics_until_an_operator_fixes_them() {
     let key =
         json!({ "role": "box-office", "organiser": "Opera", "partner_id": partner["partner_id"], "all_orders": true });
     let key_id = call("POST", "/v1/keys", &key.to_string()).json()["key_id"].clone();
-    assert_eq!(call("DELETE", &format!("/v1/keys/{}/all-orders", key_id.as_str().unwrap()), "").status, 204);
+    let path = format!("/v1/keys/{}/all-orders", key_id.as_str().unwrap());
+    assert!(call("GET", "/v1/unsafe-settings", "").text().contains(&path));
+    assert_eq!(call("DELETE", &path, "").status, 204);
     let keys = call("GET", "/v1/keys", "").json();
     assert_eq!(keys["keys"].as_array().unwrap().iter().find(|it| it["key_id"] == key_id).unwrap()["all_orders"], false);
 }

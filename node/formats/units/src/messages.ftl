@@ -718,4 +718,4 @@ console-detail-unsafe-sign_on_fix = accept only addresses that it marks as verif
 console-detail-unsafe-plaintext = TLS is off, so keys and sales cross the network as plain text
 console-detail-unsafe-plaintext_fix = run `onsale certs init`, and set tls.directory on each node
 console-detail-unsafe-key = this box-office key reads the barcodes and buyers of other partners' orders
-console-detail-unsafe-key_fix = limit it to its partner's orders. Give your own box office a new key for all orders first
+console-detail-unsafe-key_fix = limit it to its partner's orders. Invite your own box office's staff to the team first

@@ -47,7 +47,7 @@ impl Admin {
             };
             add(name, String::new(), texts, format!("/v1/kept-defaults/{name}"));
         }
-        for key in map.keys.values().filter(|key| caller.can_access(organiser_of(key)) && has_unchosen_reach(&map, key))
+        for key in map.keys.values().filter(|key| caller.can_access(organiser_of(key)) && handles_all_orders(&map, key))
         {
             let id = username::strip_own_suffix(&key.key_id, caller.organiser.as_deref());
             let holder = key.access.as_ref().map(|it| it.holder.as_str()).filter(|it| !it.is_empty());
@@ -119,10 +119,10 @@ fn is_outside_box_office(key: &ApiKey) -> bool {
     roles_of(key).has(Role::BoxOffice) && ![0, house_box_office::partner().id].contains(&key.partner)
 }
 
-/// Returns whether a key handles other partners' orders only because an earlier release made that the default.
-fn has_unchosen_reach(map: &Map, key: &ApiKey) -> bool {
+/// Returns whether a key handles other partners' orders, by choice or by the default of an earlier release.
+fn handles_all_orders(map: &Map, key: &ApiKey) -> bool {
     is_outside_box_office(key)
-        && key.access.as_ref().is_some_and(|access| access.all_orders.is_none())
+        && key.access.as_ref().is_some_and(|access| access.all_orders != Some(false))
         && map.sellers.owner(key.partner).is_none()
 }
 
@@ -133,14 +133,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_an_outside_key_without_a_choice_is_unsafe() {
+    fn outside_key_is_unsafe_unless_it_is_limited_to_its_orders() {
         let is_unsafe = |partner, all_orders| {
             let access = Some(Access { role: Role::BoxOffice.to_stored().into(), all_orders, ..Access::default() });
             let key = ApiKey { key_id: "key".into(), partner, salt: vec![], hash: vec![1], operator: false, access };
-            has_unchosen_reach(&Map::default(), &key)
+            handles_all_orders(&Map::default(), &key)
         };
-        assert!(is_unsafe(1, None));
-        assert!(!is_unsafe(1, Some(true)) && !is_unsafe(1, Some(false)));
+        assert!(is_unsafe(1, None) && is_unsafe(1, Some(true)));
+        assert!(!is_unsafe(1, Some(false)));
         assert!(!is_unsafe(0, None) && !is_unsafe(house_box_office::partner().id, None));
     }
 }

@@ -634,4 +634,4 @@ console-detail-unsafe-sign_on_fix = 仅接受其标记为已验证的邮箱。�
 console-detail-unsafe-plaintext = TLS 未启用，密钥和销售数据以明文在网络上传输。
 console-detail-unsafe-plaintext_fix = 运行 `onsale certs init`，并在每个节点上设置 tls.directory。
 console-detail-unsafe-key = 此售票处密钥可以读取其他合作方订单的条码和购票人信息。
-console-detail-unsafe-key_fix = 将其限制为只能处理本合作方的订单。如为自有售票处，请先为其创建可处理全部订单的新密钥。
+console-detail-unsafe-key_fix = 将其限制为只能处理本合作方的订单。如为自有售票处，请先邀请其员工加入团队。
