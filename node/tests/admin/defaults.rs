@@ -35,7 +35,8 @@ fn visit(node: &TestNode, event: u64, path: &str, cookie: &str) -> Reply {
 
 #[test]
 fn every_interface_creates_the_same_settings() {
-    let node = TestNode::start();
+    let mut node = TestNode::start();
+    node.add_key(json!({ "partner_id": 1, "organiser": OPERA }));
     let starts_ms = (now_ms() / 1_000 + 30 * 86_400) * 1_000;
     let starts_at = rfc3339(starts_ms);
     let directory = tempfile::tempdir().unwrap();
@@ -102,6 +103,24 @@ fn partner_needs_an_invitation_or_a_key_for_the_organiser() {
 }
 
 #[test]
+fn draft_is_unknown_to_a_partner_that_may_not_sell_it() {
+    let node = TestNode::start();
+    let event_id = create(&node, now_ms() + HOUR_MS);
+    node.put(&format!("/v1/events/{event_id}/prices"), PRICES);
+    let sees = || {
+        // Each of these requests has the event in its first field.
+        let labels = ["get_event", "get_offer", "get_seat_map", "get_price_list", "get_seats", "get_profile"];
+        let reads = labels.map(|it| node.shop_rpc::<()>(it, pb::GetEventRequest { event_id }).is_ok());
+        let request = pb::SearchEventsRequest { event_ids: vec![event_id], ..Default::default() };
+        let found: pb::SearchEventsResponse = node.shop_rpc("search_events", request).unwrap();
+        (reads, found.events.len())
+    };
+    assert_eq!(sees(), ([false; 6], 0));
+    node.admit_all(event_id);
+    assert_eq!(sees(), ([true; 6], 1));
+}
+
+#[test]
 fn opening_publishes_an_event_unless_it_was_made_a_draft() {
     let node = TestNode::start();
     let [opened, scheduled, draft, closed] = [(); 4].map(|()| create(&node, now_ms() + HOUR_MS));
@@ -139,14 +158,29 @@ fn draft_on_sale_opens_only_through_its_private_link() {
     let admitted = visit(&node, event, &format!("/en{}", &link[link.find("/e/").unwrap()..]), "");
     let cookie = admitted.header("set-cookie").split(';').next().unwrap();
     assert!(cookie.starts_with("draft-"), "{cookie}");
-    for path in ["/en/e/ID", "/en/e/ID/tickets", "/en/e/ID/event.ics", "/seats/ID"] {
-        let open = |id: u64, cookie: &str| visit(&node, id, &path.replace("ID", &id.to_string()), cookie);
+    for path in ["/en/e/ID", "/en/e/ID/tickets", "/en/e/ID/event.ics", "/seats/ID", "/en/legal/terms?event=ID"] {
+        let open = |id: u64, cookie: &str| visit(&node, event, &path.replace("ID", &id.to_string()), cookie);
         let page = open(event, cookie);
         assert_eq!(page.status, 200, "{path}");
         assert!(page.header("cache-control").contains("no-store"), "{path}");
         assert_eq!(open(event, "").status, 404, "{path}");
+        assert_eq!(open(9_999, "").status, 404, "{path}");
         assert_eq!(open(other, &cookie.replace(&event.to_string(), &other.to_string())).status, 404, "{path}");
     }
+
+    // A personal page links to the legal pages with a key, so that they open on any device.
+    let sign_in = |cookie| visit(&node, event, &format!("/en/sign-in?event={event}"), cookie).text();
+    assert!(!sign_in("").contains("/legal/terms?event="));
+    let page = sign_in(cookie);
+    let link = page[page.find("/en/legal/terms?event=").unwrap()..].split('"').next().unwrap().replace("&amp;", "&");
+    assert_eq!(visit(&node, event, &link, "").status, 200);
+    // The same key takes a buyer through the organiser's sign-in.
+    let key = &link[link.find("&key=").unwrap()..];
+    let page = visit(&node, event, &format!("/en/sign-in?event={event}{key}"), "").text();
+    let action = page[page.find("action=\"/en/sign-in?").unwrap()..].split('"').nth(1).unwrap();
+    assert!(page.contains("/legal/terms?event=") && action.ends_with(&key[1..]), "{action}");
+    let for_other = link.replace(&format!("={event}&"), &format!("={other}&"));
+    assert_eq!(visit(&node, other, &for_other, "").status, 404);
 }
 
 #[test]

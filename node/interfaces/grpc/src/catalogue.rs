@@ -124,11 +124,13 @@ impl CatalogueService for Catalogue {
         };
         let by_id = !request.get_ref().event_ids.is_empty();
         let sellers = SellerRule::of(self.port.router().as_ref());
-        // Drafts, and events that the partner may not sell, are hidden from searches but can be looked up by ID.
+        // Drafts, and events that the partner may not sell, are hidden from searches. A lookup by ID finds them,
+        // unless they are both.
         let is_shown = |entry: &EventEntry| {
             let is_draft = entry.listing.as_ref().is_some_and(|it| it.is_draft);
+            let may_sell = || sellers.lists(entry.sale, reader.partner);
             reader.bound.can_access(&entry.organiser)
-                && (by_id || !is_draft && sellers.lists(entry.sale, reader.partner))
+                && if by_id { !is_draft || may_sell() } else { !is_draft && may_sell() }
         };
         let router = self.port.router().as_ref();
         let result = self.events.search(router, request.get_ref(), viewer, is_shown).await;
@@ -140,7 +142,7 @@ impl CatalogueService for Catalogue {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
@@ -170,7 +172,7 @@ impl CatalogueService for Catalogue {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {

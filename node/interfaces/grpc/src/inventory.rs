@@ -35,7 +35,7 @@ pub(crate) async fn get(
         PurchaseOptions { trip: read_trip(message.trip.as_ref(), &mut violations), ..PurchaseOptions::default() };
     violations.finish(()).map_err(status::bad_request)?;
     let sale = SaleId(message.event_id);
-    let replica = match reads::find_replica(port, reader, sale, Consistency::Any, deadline).await? {
+    let replica = match reads::find_offer(port, reader, sale, Consistency::Any, deadline).await? {
         Location::Local(replica) => replica,
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));

@@ -70,7 +70,7 @@ async fn read(
     let with_calendar_id = message.with_calendar_id;
     let cached_etag = std::mem::take(&mut message.if_none_match);
     let id = SaleId(message.event_id);
-    let location = reads::find_replica(port, reader, id, consistency, deadline).await?;
+    let location = reads::find_offer(port, reader, id, consistency, deadline).await?;
     let (event, mut offer) = match location {
         Location::Remote(channel) => {
             let request = peer_request(message, reader, Some(deadline));

@@ -34,7 +34,7 @@ impl PricesService for Prices {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));
@@ -66,7 +66,7 @@ impl PricesService for Prices {
         let message = request.into_inner();
         let QuoteInput { spots, options, buyer } = parse_quote(&message).map_err(status::bad_request)?;
         let sale = SaleId(message.event_id);
-        let replica = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let request = peer_request(message, reader, Some(deadline));

@@ -72,6 +72,7 @@ fn organiser<T>(port: &Port, request: &Request<T>, event_id: u64) -> Result<(Arc
     }
     let event = router.event(SaleId(event_id)).filter(|event| reader.bound.can_access(&event.organiser));
     let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+    reads::check_draft(port, reader, SaleId(event_id))?;
     Ok((map, event.organiser))
 }
 

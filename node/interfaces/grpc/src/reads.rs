@@ -74,6 +74,26 @@ pub(crate) async fn find_replica(
     }
 }
 
+/// Works like `find_replica` for a read of what an event offers. A partner's own orders need no such check.
+pub(crate) async fn find_offer(
+    port: &Port,
+    reader: ReaderIdentity,
+    sale: SaleId,
+    consistency: Consistency,
+    deadline: Instant,
+) -> Result<Location, Status> {
+    check_draft(port, reader, sale)?;
+    find_replica(port, reader, sale, consistency, deadline).await
+}
+
+/// Reports a draft as unknown to a partner that may not sell it.
+pub(crate) fn check_draft(port: &Port, reader: ReaderIdentity, sale: SaleId) -> Result<(), Status> {
+    if onsale_engine::sellers::hides_draft(port.router().as_ref(), sale, reader.partner) {
+        return Err(status::failed(FailureReason::UnknownEvent, 0));
+    }
+    Ok(())
+}
+
 /// Admits a read, and returns its caller and deadline.
 pub fn admit<T>(port: &Port, lane: CallCategory, request: &Request<T>) -> Result<(ReaderIdentity, Instant), Status> {
     let reader = port.admit_reader(lane, request)?;

@@ -59,7 +59,7 @@ impl SeatsService for Seats {
         let message = request.into_inner();
         let consistency = if message.linearizable { Consistency::Leader } else { Consistency::Any };
         let sale = SaleId(message.event_id);
-        match reads::find_replica(&self.0, reader, sale, consistency, deadline).await? {
+        match reads::find_offer(&self.0, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
                 let seats = replica.seats(message.linearizable);
                 let view = reads::await_local(deadline, seats).await?;
@@ -83,7 +83,7 @@ impl SeatsService for Seats {
         let deadline = deadline::for_call(request.metadata(), self.0.timeout())?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
-        let changes = match reads::find_replica(&self.0, reader, sale, Consistency::Any, deadline).await? {
+        let changes = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => {
                 let stale = staleness::watch(&self.0, &replica)?;
                 let from = Revision(message.from_revision);

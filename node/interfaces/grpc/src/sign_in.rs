@@ -4,6 +4,7 @@ use onsale_api::privacy::Person;
 use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_engine::input::Violations;
 use onsale_engine::notifier::{NotQueued, SignInEmail};
+use onsale_engine::sellers::hides_draft;
 use onsale_proto::channel::v1::{FailureReason, SendLinkRequest, SendLinkResponse};
 use tonic::{Request, Status};
 
@@ -24,7 +25,8 @@ pub(crate) fn send_link(port: &Port, request: &Request<SendLinkRequest>) -> Resu
         organiser.unwrap_or_else(default).to_owned()
     } else {
         let event = partners.router.event(SaleId(message.event_id));
-        let event = event.filter(|event| caller.organiser_scope().can_access(&event.organiser));
+        let is_hidden = hides_draft(partners.router.as_ref(), SaleId(message.event_id), caller.partner);
+        let event = event.filter(|event| !is_hidden && caller.organiser_scope().can_access(&event.organiser));
         event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?.organiser
     };
     let mut violations = Violations::default();

@@ -13,12 +13,7 @@ async fn show(cx: Context) -> Reply {
         return Err(Error::NotFound);
     }
     let event_id: u64 = cx.value("event").parse().unwrap_or(0);
-    // The buyers of a private sale get this link by email, so only a draft that has sold nothing yet hides it.
-    if event_id != 0
-        && let Ok(sale) = crate::offer::load(&cx, event_id).await
-        && sale.is_preview()
-        && sale.is_hidden_from(&cx)
-    {
+    if crate::offer::visible_id(&cx, event_id).await != event_id {
         return Err(Error::NotFound);
     }
     let request = api::GetProfileRequest { event_id, language: cx.language().code().into() };

@@ -22,6 +22,7 @@ mod color;
 mod config;
 mod consents;
 mod context;
+mod draft_key;
 mod echo;
 pub mod email_link;
 mod error;

@@ -77,6 +77,19 @@ pub(crate) async fn guard_hidden(cx: &Context, pattern: &str) -> Result<(), Erro
     }
 }
 
+/// Returns an event ID from a query, or 0 if this visitor must not learn whether the event exists.
+pub(crate) async fn visible_id(cx: &Context, event_id: u64) -> u64 {
+    if crate::draft_key::has_draft_key(cx, event_id) {
+        return event_id;
+    }
+    let is_visible = event_id != 0
+        && match load(cx, event_id).await {
+            Ok(sale) => !sale.is_hidden_from(cx),
+            Err(error) => error.is_unavailable(),
+        };
+    if is_visible { event_id } else { 0 }
+}
+
 pub(crate) fn is_draft(event: &api::Event) -> bool {
     event.listing.as_ref().is_some_and(|listing| listing.draft)
 }

@@ -253,7 +253,7 @@ impl Order {
         let next =
             if cx.is_post() { cx.url(self.link.path(cx)) } else { format!("{}?{}", cx.path(), cx.query_string()) };
         let next = next.trim_end_matches('?');
-        (!self.is_owner).then(|| Response::redirect(&sign_in::url(cx, next, self.link.event_id)))
+        (!self.is_owner).then(|| Response::redirect(&sign_in::buyer_url(cx, next, self.link.event_id)))
     }
 
     pub fn ticket(&self, wanted: u32) -> Option<&api::Ticket> {

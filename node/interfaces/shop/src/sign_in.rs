@@ -79,6 +79,11 @@ pub fn url(cx: &Context, next: &str, event_id: u64) -> String {
     cx.url(format!("/sign-in?{}", query.unwrap_or_default()))
 }
 
+/// Works like `url` for somebody who may know the event, but whose browser may not have its private link.
+pub(crate) fn buyer_url(cx: &Context, next: &str, event_id: u64) -> String {
+    url(cx, next, event_id) + "&key=" + crate::draft_key::draft_key(cx, event_id).as_str()
+}
+
 /// Returns the path of the sign-in page for a buyer who has reached a limit.
 pub(crate) fn prompt_url(cx: &Context, next: &str, event_id: u64) -> String {
     let mut next = next.to_owned();

@@ -96,6 +96,19 @@ impl SellerRule {
     }
 }
 
+/// Returns whether an event is a draft that a partner may not sell, and so must not see.
+pub fn hides_draft(router: &dyn Router, event: SaleId, partner: PartnerId) -> bool {
+    let Some(map) = router.cluster().map(onsale_cluster::Cluster::map) else {
+        return false;
+    };
+    if !map.listings.get(&event.0).is_some_and(|it| it.0.is_draft) {
+        return false;
+    }
+    // The shop reads a private sale for every visitor, so it is spared the pass over all keys.
+    let without_keys = SellerRule { map, counters: BTreeSet::new(), bound: BTreeSet::new() };
+    !without_keys.lists(event, partner) && !SellerRule::of(router).lists(event, partner)
+}
+
 /// Makes the events that this node leads follow its map.
 pub fn enforce(router: &Arc<ClusterRouter>) {
     let weak = Arc::downgrade(router);

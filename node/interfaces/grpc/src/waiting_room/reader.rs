@@ -44,7 +44,7 @@ impl Rooms {
         sale: SaleId,
         deadline: Instant,
     ) -> Result<pb::GetRoomResponse, Status> {
-        let location = reads::find_replica(&self.port, reader, sale, Consistency::Any, deadline);
+        let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {

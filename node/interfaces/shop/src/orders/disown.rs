@@ -20,7 +20,7 @@ pub async fn page(cx: Context) -> Reply {
     let mail = sign_in::normalize_email(&order.contact.mail)
         .ok_or_else(|| Error::Invalid(cx.t("orders.disown.unavailable").into()))?;
     if sign_in::email(&cx).as_ref() != Some(&mail) {
-        return Ok(Response::redirect(&sign_in::url(&cx, cx.path(), link.event_id)));
+        return Ok(Response::redirect(&sign_in::buyer_url(&cx, cx.path(), link.event_id)));
     }
     if cx.is_post() {
         let request = api::DisownOrderRequest {

@@ -51,7 +51,7 @@ impl Attempt {
 
     fn resend_form(&self, cx: &Context) -> Markup {
         cx.form(
-            sign_in::url(cx, &self.next, self.event_id),
+            sign_in::buyer_url(cx, &self.next, self.event_id),
             html! {
                 input type="hidden" name="email" value=(self.email);
                 button.button.wide { (cx.t("sign_in.resend")) }
@@ -76,7 +76,8 @@ fn is_own_page(path: &str) -> bool {
 }
 
 pub(crate) fn address_form(cx: &Context, error: Option<&str>) -> Markup {
-    cx.form(sign_in::url(cx, &next(cx), event_id(cx)), html! {
+    let url = if crate::draft_key::has_draft_key(cx, event_id(cx)) { sign_in::buyer_url } else { sign_in::url };
+    cx.form(url(cx, &next(cx), event_id(cx)), html! {
         (Field::new(cx, "email", cx.t("sign_in.email")).kind("email").autocomplete("email").required().max(254).error(error))
         button.button.primary.wide { (cx.t("sign_in.send")) }
         p.muted.small { (cx.t("sign_in.no_password")) }
@@ -101,14 +102,15 @@ async fn show_address_page(cx: &Context, error: Option<&str>) -> Reply {
         @if cx.has("limit") { p { a.button.quiet href=(sign_in::destination(cx, &next(cx))) { (ui::icon("left")) (cx.t("core.back")) } } }
     };
     let title = cx.t("sign_in.title");
-    show(cx, event_id(cx), title, error.is_some(), body).await
+    show(cx, crate::offer::visible_id(cx, event_id(cx)).await, title, error.is_some(), body).await
 }
 
 pub async fn send(cx: Context) -> Reply {
     let Some(email) = sign_in::normalize_email(cx.value("email")) else {
         return show_address_page(&cx, Some(cx.t("sign_in.bad_email"))).await;
     };
-    let attempt = Attempt { email, next: next(&cx), event_id: event_id(&cx), minute: now_ms() / MINUTE_MS };
+    let event_id = crate::offer::visible_id(&cx, event_id(&cx)).await;
+    let attempt = Attempt { email, next: next(&cx), event_id, minute: now_ms() / MINUTE_MS };
     let code_page = format!("/sign-in/code/{}", cx.seal("sign-in code", &attempt, now_ms() + 24 * 60 * MINUTE_MS));
     if cx.check_rate_limit(&EMAILS, attempt.email.as_bytes(), 1).is_err() {
         return cx.redirect(format!("{code_page}?limited=1"));
@@ -208,7 +210,7 @@ pub(crate) async fn code_page(cx: Context) -> Reply {
         div.card { (form) }
         p.muted {
             (cx.t("sign_in.missing")) " "
-            a href=(sign_in::url(&cx, &attempt.next, attempt.event_id)) { (cx.t("sign_in.other_address")) }
+            a href=(sign_in::buyer_url(&cx, &attempt.next, attempt.event_id)) { (cx.t("sign_in.other_address")) }
         }
         (attempt.resend_form(&cx))
     };

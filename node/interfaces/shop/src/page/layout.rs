@@ -9,6 +9,7 @@ use serde::Serialize;
 
 use super::LEGAL_PAGES;
 use crate::context::Context;
+use crate::draft_key::{draft_key, has_draft_key};
 use crate::language::Language;
 use crate::{assets, cache, color, ui};
 
@@ -33,6 +34,7 @@ pub struct Layout {
 struct Source<'a> {
     language: &'a str,
     event_id: u64,
+    draft_key: Option<String>,
     name: &'a str,
     email: &'a str,
     logo_id: &'a str,
@@ -42,9 +44,11 @@ struct Source<'a> {
 
 impl Layout {
     pub fn of(cx: &Context, event_id: u64, profile: &Profile) -> Arc<Layout> {
+        let needs_key = event_id > 0 && (!cx.request().is_public || has_draft_key(cx, event_id));
         let source = Source {
             language: cx.language().code(),
             event_id,
+            draft_key: needs_key.then(|| draft_key(cx, event_id)),
             name: if profile.name.is_empty() { cx.t("core.shop") } else { profile.name.as_str() },
             email: &profile.email,
             logo_id: &profile.logo_id,
@@ -126,7 +130,11 @@ impl Source<'_> {
                 }
                 nav aria-label=(cx.t("core.legal.label")) {
                     @for page in LEGAL_PAGES {
-                        a href={ (cx.url("/legal/")) (page) @if self.event_id > 0 { "?event=" (self.event_id) } } {
+                        a href={
+                            (cx.url("/legal/")) (page)
+                            @if self.event_id > 0 { "?event=" (self.event_id) }
+                            @if let Some(key) = &self.draft_key { "&key=" (key) }
+                        } {
                             (cx.t(&format!("core.legal.{page}")))
                         }
                     }

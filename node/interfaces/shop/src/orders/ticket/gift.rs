@@ -77,7 +77,7 @@ impl Received<'_> {
         let recipient = self.gift.recipient.as_ref().filter(|_| !self.gift.is_pending)?;
         let address = sign_in::normalize_email(&recipient.mail)?;
         (sign_in::email(self.cx) != Some(address))
-            .then(|| sign_in::url(self.cx, self.cx.path(), self.sale.event.event_id))
+            .then(|| sign_in::buyer_url(self.cx, self.cx.path(), self.sale.event.event_id))
     }
 
     /// A buyer who was erased could not receive the ticket.
