@@ -3,13 +3,14 @@
 //! Credentials come from the configuration or the environment. Only with `backup.use_role` does the client ask a metadata
 //! service for them.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock, mpsc};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use bytes::Bytes;
 use futures::TryStreamExt as _;
-use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey};
+use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::path::Path;
 use object_store::{ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig};
 use tokio::runtime::Runtime;
@@ -43,6 +44,10 @@ const ROLE_VARIABLES: [(&str, AmazonS3ConfigKey); 8] = [
 #[derive(Clone)]
 pub(super) struct Bucket {
     client: Arc<AmazonS3>,
+    /// Adds a checksum header to each write. A bucket with Object Lock requires that, and some other stores refuse it.
+    checksum_client: Arc<AmazonS3>,
+    /// Whether the store has taken a write only with that header.
+    needs_checksum: Arc<AtomicBool>,
     prefix: Path,
 }
 
@@ -114,11 +119,40 @@ impl Bucket {
             }
             builder = builder.with_allow_http(is_plain_text).with_endpoint(endpoint);
         }
-        Ok(Bucket { client: Arc::new(builder.build()?), prefix: Path::parse(prefix)? })
+        Ok(Bucket {
+            client: Arc::new(builder.clone().build()?),
+            checksum_client: Arc::new(builder.with_checksum_algorithm(Checksum::SHA256).build()?),
+            needs_checksum: Arc::default(),
+            prefix: Path::parse(prefix)?,
+        })
     }
 
     fn path(&self, name: &str) -> Path {
         Path::from_iter(self.prefix.parts().chain(name.split('/').map(Into::into)))
+    }
+
+    /// Writes an object, and finds out whether the store needs a checksum. Stores word that refusal differently, so
+    /// any bad request is repeated with one.
+    fn write(&self, name: &str, bytes: &Bytes, replace: bool) -> anyhow::Result<()> {
+        let send = |client: &Arc<AmazonS3>| {
+            let (client, path, payload) = (Arc::clone(client), self.path(name), bytes.clone().into());
+            let mode = if replace { PutMode::Overwrite } else { PutMode::Create };
+            self.run(timeout_for(bytes.len()), move |_| async move {
+                match client.put_opts(&path, payload, mode.into()).await {
+                    Err(Error::AlreadyExists { .. }) if !replace => Ok(()),
+                    result => result.map(drop),
+                }
+            })
+        };
+        if !self.needs_checksum.load(Ordering::Relaxed) {
+            let result = send(&self.client);
+            if !result.as_ref().is_err_and(|it| format!("{it:#}").contains("400 Bad Request")) {
+                return result;
+            }
+        }
+        send(&self.checksum_client)?;
+        self.needs_checksum.store(true, Ordering::Relaxed);
+        Ok(())
     }
 
     /// Runs a request on a runtime that all buckets share, and blocks until it finishes.
@@ -208,15 +242,7 @@ impl Backend for Bucket {
     }
 
     fn put(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
-        let path = self.path(name);
-        let mode = if replace { PutMode::Overwrite } else { PutMode::Create };
-        let payload = bytes.clone().into();
-        let result = self.run(timeout_for(bytes.len()), |client| async move {
-            match client.put_opts(&path, payload, mode.into()).await {
-                Err(Error::AlreadyExists { .. }) if !replace => Ok(()),
-                result => result.map(drop),
-            }
-        });
+        let result = self.write(name, &bytes, replace);
         if replace || !result.as_ref().is_err_and(is_unsupported) {
             return result;
         }

@@ -17,6 +17,26 @@ fn entries(fixture: &Fixture) -> Vec<String> {
 }
 
 #[tokio::test]
+async fn bucket_with_object_lock_is_probed_merged_and_pruned() {
+    let (port, mock) = mock_store::Mock::start();
+    mock.lock().unwrap().has_object_lock = true;
+    let config = BackupConfig { to: "s3://tickets/onsale".into(), ..mock_store::config("127.0.0.1", port) };
+    let fixture = Fixture { dir: tempfile::tempdir().unwrap(), store: Store::open(&config).unwrap() };
+    let incarnations = std::collections::BTreeSet::from([(1, 11)]);
+    Claim::acquire(&fixture.store, &incarnations, Takeover::default()).unwrap();
+    crate::probe::Probe { store: fixture.store.clone(), incarnations, takeover_term: 0, is_in_use: false }
+        .run()
+        .unwrap();
+    for n in 0..305 {
+        fixture.put_chunk(n, n, 100 + n, "a");
+    }
+    fixture.put_snapshot(2, 103).await;
+    assert_eq!(merge_all(&fixture), 1);
+    assert_eq!(retention::enforce(&fixture.backup(), 200).unwrap(), 4);
+    assert_eq!(fixture.spans(), [(103, 404)]);
+}
+
+#[tokio::test]
 async fn merged_chunks_have_the_same_entries_and_times() {
     let fixture = Fixture::new();
     // Each chunk has two entries, and is dated one millisecond after the previous one.

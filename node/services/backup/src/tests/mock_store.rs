@@ -20,6 +20,8 @@ pub struct Mock {
     /// The request line and headers of each request, in lower case.
     pub requests: Vec<String>,
     pub latency: Duration,
+    /// Makes it a bucket with Object Lock. That needs a checksum with each write, and a deletion only hides an object.
+    pub has_object_lock: bool,
 }
 
 impl Mock {
@@ -77,6 +79,14 @@ impl Mock {
             (_, "/latest/api/token") => (200, "token".into()),
             (_, "/latest/meta-data/iam/security-credentials/") => (200, "role".into()),
             (_, "/latest/meta-data/iam/security-credentials/role") => (200, ROLE.into()),
+            ("put", _) if self.has_object_lock != head.contains("x-amz-checksum-") => {
+                (400, "<Error><Code>InvalidRequest</Code></Error>".into())
+            }
+            ("put", path) if self.has_object_lock && head.contains("if-none-match") => {
+                let status = if self.objects.contains_key(path) { 412 } else { 200 };
+                self.objects.entry(path.into()).or_insert(request.body);
+                (status, Vec::new())
+            }
             ("put", path) if !head.contains("if-none-match") => {
                 self.objects.insert(path.into(), request.body);
                 (200, Vec::new())
