@@ -146,6 +146,14 @@ groups:
         annotations:
           summary: "Expired backup objects cannot be deleted"
           runbook_url: "{{ $externalURL }}/user/backup-not-pruned.md"
+      - alert: BackupUnencrypted
+        expr: max(onsale_backup_unencrypted) > 0
+        for: 10m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The backup is not encrypted, because its key has not been saved"
+          runbook_url: "{{ $externalURL }}/user/backup-unencrypted.md"
       - alert: IndexLag
         expr: onsale_index_lag_changes > 100000 or onsale_index_sales_missing > 0
         for: 10m

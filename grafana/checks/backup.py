@@ -19,7 +19,8 @@ def backup_fails(drill: Any) -> None:
     place, away = drill.directory / "backup", drill.directory / "away"
     claim = place / "cluster"
     for node in 1, 2, 3:
-        drill.set(node, backup__to=f'"{place}"')
+        # The drill edits the claim. `encrypt` is not in the file while it has its default, so it joins this line.
+        drill.set(node, backup__to=f'"{place}"\nencrypt = false')
         drill.again(node)
     drill.wait(60, "the backup begins", claim.exists)
     drill.say("the backup is made to look three days old")
@@ -38,5 +39,5 @@ def backup_fails(drill: Any) -> None:
     drill.until_over("BackupBehind")
     drill.show("onsale_backup_holes_total")
     onsale(drill, "verify-backup", "--from", str(place))
-    onsale(drill, "backup-drill", "--from", str(place))
+    onsale(drill, "backup-drill", "--config", str(drill.data / "node-1.toml"))
     drill.until_over("BackupUndrilled")

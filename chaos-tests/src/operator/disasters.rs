@@ -5,7 +5,7 @@
 
 use anyhow::{Context as _, Result, ensure};
 use onsale_api::text::time_text;
-use onsale_backup::Backup;
+use onsale_backup::{Backup, Store};
 use rand::RngExt as _;
 
 use super::fleet::{Fleet, SALE_GROUPS};
@@ -60,7 +60,13 @@ impl Operator {
         if point.is_none() && self.sometimes(0.3, "backups with a damaged head") {
             std::fs::write(backup.join(format!("heads/{target}")), "")?;
         } else {
-            self.fleet.run(&["verify-backup", "--from", &from])?;
+            self.fleet.run(&[
+                "verify-backup",
+                "--from",
+                &from,
+                "--master-key",
+                &self.fleet.master_key().to_string_lossy(),
+            ])?;
         }
 
         // Restore either every node in place, or one empty node from which the cluster grows again.
@@ -237,7 +243,8 @@ impl Operator {
 }
 
 fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
-    let backup = Backup::open(&fleet.backup_dir().to_string_lossy())?;
+    let store = Store::at(&fleet.backup_dir().to_string_lossy())?;
+    let backup = Backup::of(onsale_server::backup_keys::of_file(store, &fleet.master_key())?)?;
     ensure!(backup.groups().len() as u64 > SALE_GROUPS, "the backup lacks a group");
     backup.covered_until_ms().context("the backup has no restore point")
 }

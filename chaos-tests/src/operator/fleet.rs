@@ -96,6 +96,10 @@ impl Fleet {
         self.directory.join(format!("node-{node}"))
     }
 
+    pub(crate) fn master_key(&self) -> PathBuf {
+        self.directory.join("master.key")
+    }
+
     pub(crate) fn backup_dir(&self) -> PathBuf {
         self.directory.join(format!("backup-{}", self.backups))
     }

@@ -401,6 +401,23 @@ tests:
             exp_annotations:
               summary: "Expired backup objects cannot be deleted"
               runbook_url: /user/backup-not-pruned.md
+  - name: "BackupUnencrypted: until the recovery file is downloaded"
+    interval: 5m
+    input_series:
+      - series: 'onsale_backup_unencrypted{instance="n1",job="onsale"}'
+        values: '1x6 0x6'
+    alert_rule_test:
+      - eval_time: 20m
+        alertname: BackupUnencrypted
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "The backup is not encrypted, because its key has not been saved"
+              runbook_url: /user/backup-unencrypted.md
+      - eval_time: 50m
+        alertname: BackupUnencrypted
+        exp_alerts: []
   - name: "IndexLag: a million changes behind"
     interval: 15s
     input_series:

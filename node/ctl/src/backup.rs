@@ -51,6 +51,8 @@ pub enum Verb {
         /// The file to create.
         file: PathBuf,
     },
+    /// Let real sales open without a backup and a recovery file. A lost server then loses every order.
+    Waive,
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
@@ -71,12 +73,13 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         }
         Verb::Test => client.call("POST", "/v1/backup/test", &json!({}))?,
         Verb::Stop => client.call("DELETE", PATH, &json!({}))?,
+        Verb::Waive => client.call("POST", "/v1/backup/waiver", &json!({}))?,
         Verb::RecoveryFile { file } => save_recovery_file(client, &file)?,
     }
     let mut status: Value = client.get(PATH)?;
     status["location"] = status["destination"]["location"].clone();
     let fields = "state location is_from_file is_on_data_disk complete_until last_drill_at last_failure_at \
-        last_failure needs_recovery_file";
+        last_failure needs_recovery_file is_unencrypted blocks_sales";
     Ok(report(status, fields, &[]))
 }
 

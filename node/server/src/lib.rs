@@ -9,6 +9,7 @@
 //! ```
 
 mod allocator;
+pub mod backup_keys;
 pub mod commands;
 pub mod config;
 mod https;

@@ -192,6 +192,7 @@ impl Running {
         let components = Components { wall, ..components };
         export_traces(&config, &tracer)?;
         let data_dir = &config.node.data_dir;
+        let store = store.map(|it| crate::backup_keys::of_node(it, &config.backup, Arc::clone(&router) as _));
         let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
         tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));
 

@@ -17,6 +17,7 @@ mod majority;
 mod million;
 mod money;
 mod outage;
+mod protection;
 mod reapply;
 mod uploads;
 
@@ -45,6 +46,8 @@ fn backup_config(target: &Path) -> Config {
     config.log.segment_mib = 4;
     config.backup.to = target.display().to_string();
     config.backup.every_ms = 200;
+    // These tests read the backup without the nodes' files. `protection` and `latest` test encrypted ones.
+    config.backup.encrypt = false;
     config
 }
 

@@ -67,6 +67,7 @@ fn replay_matches_the_recorded_digests_and_simulates_a_quota() {
     let event = sell(&local).to_string();
     let replay = |args: &[&str]| {
         let mut command = Command::new(ONSALE);
+        command.env("ONSALE_MASTER_KEY_FILE", local.directory().join("master.key"));
         let output = command.args(["replay", "--from", &backup]).args(args);
         let output = output.output().unwrap();
         let report: Value = serde_json::from_slice(&output.stdout).unwrap_or_default();

@@ -126,6 +126,7 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     let mut local = start(3, |base| {
         base.node.site = "west".into();
         (base.backup.to, base.backup.every_ms) = (old_backup.display().to_string(), 500);
+        base.backup.encrypt = false;
         backup_config = base.clone();
     });
     for _ in 0..3 {

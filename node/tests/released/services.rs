@@ -59,6 +59,8 @@ impl Services {
     pub fn configure(&self, config: &mut Config, backup: &Path) {
         self.provider.configure(config);
         config.backup.to = backup.to_str().expect("UTF-8").to_owned();
+        // A recorded backup is verified without a key.
+        config.backup.encrypt = false;
         self.configure_notifications(config);
     }
 

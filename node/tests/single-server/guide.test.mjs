@@ -139,6 +139,10 @@ test("the single-server guide", async (t) => {
     await owner.getByText("The backup is working").waitFor();
     const [download] = await Promise.all([owner.waitForEvent("download"), press(owner, "Download the recovery file")]);
     await download.saveAs(`${MACHINE}/recovery.json`);
+    // This machine has one disk, which is not enough for a real sale.
+    await press(owner, "Sell without a backup");
+    await press(owner.getByRole("dialog"), "Sell without a backup");
+    await owner.getByText("Before the first real sale").waitFor({ state: "hidden" });
   });
 
   await t.test("a buyer pays for a ticket", async (t) => {

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::{Duration, Instant};
 
 use onsale_api::requests::MoveQueue;
+use onsale_engine::shops;
 use onsale_server::config::Config;
 use onsale_tools::local::api::{NewEvent, time_in};
 use onsale_tools::local::{Api, LocalCluster, Profile, Settings};
@@ -18,7 +19,17 @@ const HEARTBEAT_MS_MAX: u64 = 100;
 pub const FAR_AHEAD: Duration = Duration::from_secs(3_600);
 
 /// Starts a cluster and waits until all of its nodes are ready.
-pub fn start(nodes: usize, mut base: Config) -> LocalCluster {
+pub fn start(nodes: usize, base: Config) -> LocalCluster {
+    let is_public = [&base.http.public_url, &base.shop.public_url].iter().any(|url| shops::is_public(url));
+    let local = start_without_waiver(nodes, base);
+    if is_public {
+        local.api().waive_backup().expect("the backup is waived");
+    }
+    local
+}
+
+/// Like [`start`], but with a public URL, real sales wait for a backup.
+pub fn start_without_waiver(nodes: usize, mut base: Config) -> LocalCluster {
     base.raft.heartbeat_ms = base.raft.heartbeat_ms.min(HEARTBEAT_MS_MAX);
     // Run the search index at normal priority, because parallel tests leave no idle CPU time.
     base.node.background_niceness = 0;

@@ -44,6 +44,9 @@ pub struct Args {
     /// Backup location: a directory or s3://BUCKET/PREFIX.
     #[arg(long, value_name = "BACKUP")]
     from: String,
+    /// The master key file, if the backup is encrypted under that key.
+    #[arg(long, value_name = "FILE", env = "ONSALE_MASTER_KEY_FILE")]
+    master_key: Option<PathBuf>,
     /// Event ID. Optional if the backup contains only one event.
     #[arg(long, value_name = "ID")]
     event: Option<u64>,
@@ -65,7 +68,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     );
     let specs = args.scenarios.iter().map(|text| ScenarioSpec::parse(text));
     let specs = specs.collect::<anyhow::Result<Vec<_>>>()?;
-    let source = source::read(&args.from, args.event)?;
+    let source = source::read(&args.from, args.master_key.as_deref(), args.event)?;
     let study = Study::run(&source, &specs)?;
     let is_piped = |file: &Path| file.as_os_str() == "-";
     let files = [&args.json, &args.html];

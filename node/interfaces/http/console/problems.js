@@ -103,7 +103,7 @@ export function problemBanner() {
     if (!banner.isConnected) return removed.abort();
     const found = await fetchProblems(removed.signal).catch(() => null);
     const titles = found?.problems
-      .filter(({ urgent, kind }) => urgent || kind === "no_recovery_file")
+      .filter(({ urgent, kind }) => urgent || kind === "no_recovery_file" || kind === "plain_backup")
       .map(({ title }) => title)
       .join(" · ");
     if (found) {

@@ -23,6 +23,8 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post("/v1/backup/recovery-file", needs(DumpSales), recovery_file)
         .response::<RecoveryFile>()
         .summary("Returns the destination, credentials and keys with which a lost cluster is restored.");
+    routes.post("/v1/backup/waiver", needs(DumpSales), waive)
+        .summary("Lets a new installation open real sales without a backup and a recovery file. The audit log records it.");
 }
 
 async fn show(call: Call) -> Response {
@@ -45,4 +47,8 @@ async fn test(call: Call) -> Response {
 
 async fn recovery_file(call: Call) -> Response {
     call.reply(|admin| async move { admin.recovery_file().await }).await
+}
+
+async fn waive(call: Call) -> Response {
+    call.reply_empty(|admin| async move { admin.waive_backup().await }).await
 }

@@ -5,7 +5,6 @@ use std::path::PathBuf;
 use onsale_backup::drill::drill_with;
 
 use super::backup_source::Source;
-use super::key_test::KeyFile;
 use crate::config::Config;
 
 /// Restore a backup into a temporary directory, and report the orders, the time taken and the data loss.
@@ -13,8 +12,6 @@ use crate::config::Config;
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
-    #[command(flatten)]
-    pub master_key: KeyFile,
     /// Where to create the temporary directory [default: TMPDIR]
     #[arg(long = "in", value_name = "DIR")]
     pub scratch: Option<PathBuf>,
@@ -32,6 +29,6 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         || Ok(args.source.open(recovery.as_ref())?.0),
         &scratch,
         args.max_loss_s,
-        |data| args.master_key.test(config.as_ref(), recovery.as_ref(), data),
+        |data| args.source.master_key.test(config.as_ref(), recovery.as_ref(), data),
     )
 }

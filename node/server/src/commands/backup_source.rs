@@ -7,7 +7,9 @@ use onsale_backup::service::SETTINGS_COPY;
 use onsale_backup::{Backup, Store};
 use onsale_engine::privacy::MasterKeyFile;
 
+use super::key_test::KeyFile;
 use super::recovery::Recovery;
+use crate::backup_keys;
 use crate::config::Config;
 
 #[derive(clap::Args, Debug)]
@@ -18,12 +20,14 @@ pub struct Source {
     /// A node's configuration file. Its backup section supplies the object store's endpoint and credentials.
     #[arg(long, value_name = "FILE")]
     pub config: Option<PathBuf>,
-    /// The key file of an encrypted backup [default: backup.key_file in --config]
+    /// The key file of a backup that has a key of its own [default: backup.key_file in --config]
     #[arg(long, value_name = "FILE")]
     pub key_file: Option<PathBuf>,
     /// A recovery file from the console. It supplies the location, the credentials and all keys.
     #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
     pub recovery_file: Option<PathBuf>,
+    #[command(flatten)]
+    pub master_key: KeyFile,
 }
 
 impl Source {
@@ -35,11 +39,7 @@ impl Source {
     pub(super) fn open(&self, recovery: Option<&Recovery>) -> anyhow::Result<(Backup, Option<Config>)> {
         let config = self.config.as_deref().map(Config::read).transpose()?;
         if let Some(recovery) = recovery {
-            let mut destination = recovery.destination.clone();
-            if let Some(from) = &self.from {
-                destination.settings.location.clone_from(from);
-            }
-            return Ok((Backup::of(destination.open(None)?)?, config));
+            return Ok((Backup::of(recovery.open(self.from.as_deref(), config.as_ref())?)?, config));
         }
         if let Some(node) = &config
             && !node.backup.is_on()
@@ -63,7 +63,12 @@ impl Source {
             "no backup is specified. Pass --recovery-file or --from, set one up in the console, or set backup.to in \
              the configuration file"
         );
-        Ok((Backup::of(Store::open(&section)?)?, config))
+        let store = Store::open(&section)?;
+        let store = match self.master_key.locate(config.as_ref()) {
+            Some(path) => backup_keys::of_file(store, &path)?,
+            None => backup_keys::of_lines(store, &[]),
+        };
+        Ok((Backup::of(store)?, config))
     }
 
     fn open_stored(&self, config: &Config) -> anyhow::Result<Backup> {

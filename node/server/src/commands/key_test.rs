@@ -16,12 +16,18 @@ use crate::config::Config;
 
 #[derive(clap::Args, Debug, Default)]
 pub struct KeyFile {
-    /// The master key file to try on the restored data [default: that of the node in --config]
-    #[arg(long, value_name = "FILE")]
+    /// The master key file, which opens the backup and its personal data [default: that of the node in --config]
+    #[arg(long, value_name = "FILE", env = "ONSALE_MASTER_KEY_FILE")]
     master_key: Option<PathBuf>,
 }
 
 impl KeyFile {
+    /// Returns the file that was named, or else the node's own if that is readable.
+    pub(super) fn locate(&self, config: Option<&Config>) -> Option<PathBuf> {
+        let configured = config.map(|it| MasterKeyFile::locate(&it.privacy, &it.node.data_dir));
+        self.master_key.clone().or_else(|| configured.filter(|path| File::open(path).is_ok()))
+    }
+
     /// Tests the key after a restore. The restore is complete without it, so a failure is only a warning unless the
     /// user passed `--master-key`.
     pub(super) fn after_restore(
@@ -36,7 +42,7 @@ impl KeyFile {
         }
     }
 
-    /// Tests the key and prints the result. It is not an error if this machine has no key file.
+    /// Tests the key and prints the result.
     pub(super) fn test(
         &self,
         config: Option<&Config>,
@@ -44,19 +50,18 @@ impl KeyFile {
         data: &EncryptedSamples,
     ) -> anyhow::Result<()> {
         let Some(needed) = needed_keys(data) else {
-            return print("no master key is needed: the backup has no personal data or stored secrets");
+            return print("the backup has no personal data or stored secrets on which to test a master key");
         };
         if let Some(recovery) = recovery.filter(|_| self.master_key.is_none()) {
             let context = || format!("this backup needs {needed}, which the recovery file lacks. Use a newer one");
             return print(try_keys(&recovery.master_keys, data).with_context(context)?);
         }
-        let configured = config.map(|it| MasterKeyFile::locate(&it.privacy, &it.node.data_dir));
-        let readable = configured.filter(|path| File::open(path).is_ok());
-        let Some(path) = self.master_key.clone().or(readable) else {
-            return print(format_args!(
-                "master key NOT tested: there is no readable key file (--master-key or privacy.master_key). This backup needs {needed}"
-            ));
-        };
+        let path = self.locate(config).with_context(|| {
+            format!(
+                "this backup needs {needed}, and there is no readable key file. Pass --recovery-file or --master-key, \
+                 or set privacy.master_key"
+            )
+        })?;
         let summary = MasterKeyFile::read_keys(&path).and_then(|keys| try_keys(&keys, data));
         let path = path.display();
         let context = || format!("this backup needs {needed}, and {path} does not open it");
@@ -115,6 +120,17 @@ mod tests {
     use onsale_engine::master_key::mail_context;
 
     use super::*;
+
+    #[test]
+    fn missing_key_file_fails_a_drill_but_not_a_restore() {
+        let mut data = EncryptedSamples::default();
+        assert!(KeyFile::default().test(None, None, &data).is_ok());
+        let master = MasterKeys::new(&[1; 32]);
+        let envelope = master.encrypt_person(5, PartnerId(1), &Default::default()).unwrap();
+        data.samples.insert((5, master.id()), envelope.into());
+        assert!(KeyFile::default().test(None, None, &data).is_err());
+        assert!(KeyFile::default().after_restore(None, None, &data).is_ok());
+    }
 
     #[test]
     fn key_is_tried_on_contacts_and_on_secrets() {

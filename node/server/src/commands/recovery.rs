@@ -6,13 +6,19 @@ use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, chown};
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
-use onsale_api::backup::RecoveryFile;
+use onsale_api::backup::{BackupDestination, RecoveryFile};
 use onsale_backup::service::Destination;
-use onsale_backup::{now_ms, print};
+use onsale_backup::{BackupConfig, Store, now_ms, print};
 use onsale_cluster::map::Map;
 
+use crate::backup_keys;
+use crate::config::Config;
+
 pub(super) struct Recovery {
-    pub destination: Destination,
+    settings: BackupDestination,
+    /// `None` if the backup is encrypted under the master key.
+    backup_key: Option<[u8; 32]>,
+    is_from_file: bool,
     pub master_keys: Vec<[u8; 32]>,
 }
 
@@ -26,7 +32,9 @@ impl Recovery {
             let key = |text: &String| <[u8; 32] as hex::FromHex>::from_hex(text).ok();
             Some(Recovery {
                 master_keys: file.master_keys.iter().map(key).collect::<Option<_>>()?,
-                destination: Destination { key: key(&file.backup_key)?, settings: file.destination },
+                backup_key: if file.backup_key.is_empty() { None } else { Some(key(&file.backup_key)?) },
+                settings: file.destination,
+                is_from_file: file.is_from_file,
             })
         };
         parse().with_context(|| {
@@ -34,10 +42,32 @@ impl Recovery {
         })
     }
 
+    /// Opens the backup's store. `moved_to` replaces its location.
+    pub fn open(&self, moved_to: Option<&str>, config: Option<&Config>) -> anyhow::Result<Store> {
+        let mut settings = self.settings.clone();
+        if let Some(location) = moved_to {
+            settings.location = location.into();
+        }
+        if let Some(key) = self.backup_key.filter(|_| !self.is_from_file) {
+            return Destination { settings, key }.open(None);
+        }
+        // The node's credentials may be newer than the file's, or come from its role.
+        let section = match config.map(|it| &it.backup).filter(|it| it.is_on() && it.endpoint == settings.endpoint) {
+            Some(own) => BackupConfig { to: settings.location, key_file: Default::default(), ..own.clone() },
+            None => BackupConfig::from(settings),
+        };
+        let store = backup_keys::of_lines(Store::open(&section)?, &self.master_keys);
+        match &self.backup_key {
+            Some(key) => store.with_key(key),
+            None => Ok(store),
+        }
+    }
+
     /// Fails if the last map in this file's backup shows that the cluster went on to another one.
     pub(crate) fn ensure_latest(&self, last: &Map) -> anyhow::Result<()> {
-        let own = &self.destination.settings;
-        if let Some(next) = &last.backup
+        let own = &self.settings;
+        if !self.is_from_file
+            && let Some(next) = &last.backup
             && (&next.location, &next.endpoint) != (&own.location, &own.endpoint)
         {
             bail!(

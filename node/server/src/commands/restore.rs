@@ -40,8 +40,6 @@ pub struct Args {
     /// Restore this backup although the cluster has another, newer one. Orders that only that one has are lost.
     #[arg(long)]
     pub accept_data_loss: bool,
-    #[command(flatten)]
-    pub master_key: super::key_test::KeyFile,
     /// The data directory, which must be empty or absent without --in-place. It is for the node in --config, or by
     /// default for the original cluster's first node.
     #[arg(value_name = "DIR")]
@@ -98,7 +96,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     if let Some(outcome) = outcome {
         print(&outcome)?;
-        args.master_key.after_restore(config.as_ref(), recovery.as_ref(), &outcome.encrypted)?;
+        args.source.master_key.after_restore(config.as_ref(), recovery.as_ref(), &outcome.encrypted)?;
     }
     print(format_args!("took {:.1} s", start.elapsed().as_secs_f64()))
 }

@@ -139,6 +139,9 @@ impl Admin {
         // A new event may reach its leader before it reaches this node's map, but never the reverse.
         self.event_entry(event_id)?;
         self.require_level(command.kind().about().level)?;
+        if self.would_open_first_sale(event_id, &command) {
+            Box::pin(self.clear_first_sale()).await?;
+        }
         let request = Request { partner, channel, key, hash: 0, command };
         let write = Box::pin(self.submit_request(event_id, &request));
         if let Command::Service(service) = &request.command

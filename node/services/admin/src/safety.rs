@@ -1,8 +1,10 @@
 //! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
 //!
-//! `events` has the rows of an event, `access` those of keys and sign-in, and `configuration` those of the node's file.
+//! `events` has the rows of an event, `access` those of keys and sign-in, `backup` those of the backup, and
+//! `configuration` those of the node's file.
 
 mod access;
+mod backup;
 mod configuration;
 mod events;
 
@@ -23,6 +25,9 @@ impl Admin {
         // A trial on loopback has no outside users.
         if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) && !settings.has_local_console {
             found.settings.extend(configuration::unsafe_settings(&settings.allow_private, &settings.destinations));
+        }
+        if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) {
+            found.settings.extend(Box::pin(self.unsafe_backup_settings()).await);
         }
         if caller.role.may(Right::ManageEvents) {
             for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {

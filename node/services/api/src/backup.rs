@@ -56,6 +56,11 @@ pub struct BackupStatus {
     pub last_failure_at: Option<String>,
     /// Whether no recovery file has the current destination, credentials and master key.
     pub needs_recovery_file: bool,
+    /// Whether it is written without encryption. Unless `backup.encrypt` is off, a recovery file ends that.
+    pub is_unencrypted: bool,
+    /// Whether the first real sale cannot open yet. It needs a working backup on another disk and a recovery file, or a
+    /// waiver.
+    pub blocks_sales: bool,
 }
 
 /// Everything that `onsale restore --recovery-file` needs. It opens all data, so keep it secret.
@@ -65,7 +70,10 @@ pub struct RecoveryFile {
     pub instructions: String,
     pub created_at: String,
     pub destination: BackupDestination,
-    /// 64 hexadecimal digits.
+    /// Whether `backup.to` sets the backup. Then empty settings are taken from the environment.
+    #[serde(default)]
+    pub is_from_file: bool,
+    /// 64 hexadecimal digits, or empty if the backup is encrypted under the master key.
     pub backup_key: String,
     /// The lines of the master key file.
     pub master_keys: Vec<String>,

@@ -7,6 +7,8 @@ use serde::Serialize;
 #[derive(Debug, Default, Serialize, JsonSchema)]
 pub struct Checklist {
     pub test_mode: bool,
+    /// Whether real sales cannot open until an operator has set up the backup. See `blocks_sales` of `/v1/backup`.
+    pub awaits_backup: bool,
     /// Null until a ticket has a price.
     pub currency: Option<String>,
     /// Whether all ticket prices are zero.

@@ -25,7 +25,7 @@ pub struct PlatformProblem {
     /// payments_unconfirmed, payment_webhooks, refunds_failing, money_unmatched,
     /// email_failing, sign_in_off,
     /// backup_behind, transactions_stuck, discrepancies, rehearsal_failed, event_clock_ahead, disk_low, no_backup,
-    /// font_missing, no_recovery_file or backup_untested. Later versions may add kinds.
+    /// font_missing, plain_backup, no_recovery_file or backup_untested. Later versions may add kinds.
     pub kind: String,
     /// Whether something is failing now. Otherwise the problem is a risk.
     pub urgent: bool,

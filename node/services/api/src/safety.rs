@@ -25,7 +25,7 @@ pub struct UnsafeSetting {
     pub risk: Message,
     /// What `fix` does, or else what an operator must do.
     pub remedy: Message,
-    /// Null for a setting in the nodes' configuration files.
+    /// Null for a setting in the nodes' configuration files, and for the backup.
     pub fix: Option<SafetyFix>,
 }
 

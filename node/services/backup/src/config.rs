@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use onsale_api::backup::BackupDestination;
 use serde::{Deserialize, Serialize};
 
 const DAY_S: u32 = 86_400;
@@ -29,8 +30,11 @@ pub struct BackupConfig {
     pub use_role: bool,
     /// Names the bucket in the host, as `BUCKET.ENDPOINT`, instead of in the path.
     pub virtual_hosted: bool,
-    /// A file with the backup's encryption key as 64 hexadecimal digits. An empty value disables encryption.
+    /// A file with a key of the backup's own, as 64 hexadecimal digits. If it is empty, the master key is used.
     pub key_file: PathBuf,
+    /// Whether a backup without `key_file` is encrypted.
+    #[serde(skip_serializing_if = "Clone::clone")]
+    pub encrypt: bool,
     /// Private hosts, addresses or CIDR ranges that only an endpoint from the console may use.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub allow_private: Vec<String>,
@@ -55,14 +59,53 @@ impl Default for BackupConfig {
             use_role: false,
             virtual_hosted: false,
             key_file: PathBuf::new(),
+            encrypt: true,
             allow_private: Vec::new(),
         }
     }
 }
 
+impl From<BackupDestination> for BackupConfig {
+    fn from(settings: BackupDestination) -> BackupConfig {
+        BackupConfig {
+            to: settings.location,
+            endpoint: settings.endpoint,
+            region: settings.region,
+            access_key_id: settings.access_key_id,
+            secret_access_key: settings.secret_access_key,
+            virtual_hosted: settings.virtual_hosted,
+            ..BackupConfig::default()
+        }
+    }
+}
+
 impl BackupConfig {
+    /// Returns the settings for a recovery file, with their secret.
+    pub fn destination(&self) -> BackupDestination {
+        let absolute = std::path::absolute(&self.to).ok().filter(|_| !self.to.contains("://"));
+        BackupDestination {
+            location: absolute.map_or_else(|| self.to.clone(), |it| it.display().to_string()),
+            endpoint: self.endpoint.clone(),
+            region: self.region.clone(),
+            virtual_hosted: self.virtual_hosted,
+            access_key_id: self.access_key_id.clone(),
+            secret_access_key: self.secret_access_key.clone(),
+            keep_days: Some(self.keep_days),
+        }
+    }
+
     pub fn is_on(&self) -> bool {
         !self.to.is_empty()
+    }
+
+    pub fn has_key_file(&self) -> bool {
+        !self.key_file.as_os_str().is_empty()
+    }
+
+    /// Digests the settings that a recovery file must have. Credentials are left out, because they can be replaced.
+    pub fn recovery_digest(&self) -> u64 {
+        let settings = format!("{}\n{}\n{}", self.to, self.endpoint, self.has_key_file());
+        xxhash_rust::xxh3::xxh3_64(settings.as_bytes())
     }
 
     /// Returns the private hosts that an endpoint from the console may use. `shared` are those that anybody may use.

@@ -38,7 +38,7 @@ pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
 }
 
 pub fn has_backup(store: &Store) -> anyhow::Result<bool> {
-    Ok(store.get(layout::CLUSTER)?.is_some() || claim::has_data(store)?)
+    Ok(store.contains(layout::CLUSTER)? || claim::has_data(store)?)
 }
 
 /// Restores the first node. `next` is the store that the restored cluster will back up to.

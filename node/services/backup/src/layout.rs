@@ -9,6 +9,8 @@
 //! repairs/ID                      empty: a drill has found this picture damaged or missing
 //! uploads/ID                      an uploaded picture
 //! checkpoints/SIZE                an audit checkpoint as plain text; never encrypted, replaced or deleted
+//! keys/ID                         the retired keys, under the one that is derived from the master key with this ID
+//! encrypted                       empty: a backup that began plain has no plain data any more
 //! probes/ID                       written and deleted by a test of the store
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
@@ -36,6 +38,8 @@ pub(crate) const REPAIRS: &str = "repairs";
 pub(crate) const DIVERGED: &str = "diverged";
 pub(crate) const UPLOADS: &str = "uploads";
 pub(crate) const CHECKPOINTS: &str = "checkpoints";
+pub(crate) const KEYS: &str = "keys";
+pub(crate) const ENCRYPTED: &str = "encrypted";
 pub(crate) const PROBES: &str = "probes";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";

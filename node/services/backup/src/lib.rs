@@ -74,7 +74,7 @@ pub use self::playback::{Leaderless, idle_sales};
 pub use self::probe::ProbeFailure;
 pub use self::reader::{Backup, Snapshot};
 pub use self::shipping::Shipping;
-pub use self::store::Store;
+pub use self::store::{DerivedKey, MasterKeySource, Plaintext, Store};
 pub(crate) use self::target::ensure_complete;
 
 pub fn now_ms() -> u64 {

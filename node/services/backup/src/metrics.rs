@@ -10,6 +10,7 @@ pub struct BackupMetrics {
     pub failures: IntCounter,
     pub holes: IntCounter,
     pub retention_failing: IntGauge,
+    pub awaits_key: IntGauge,
 }
 
 impl BackupMetrics {
@@ -43,7 +44,12 @@ impl BackupMetrics {
                 "onsale_backup_retention_failing",
                 "1 if this node leads the root group and its last attempt to delete expired objects failed.",
             )?,
+            awaits_key: IntGauge::new(
+                "onsale_backup_unencrypted",
+                "1 if the backup stays unencrypted because its recovery file has not been downloaded.",
+            )?,
         };
+        registry.register(Box::new(metrics.awaits_key.clone()))?;
         registry.register(Box::new(metrics.retention_failing.clone()))?;
         registry.register(Box::new(metrics.lag.clone()))?;
         registry.register(Box::new(metrics.drill_age.clone()))?;

@@ -21,7 +21,7 @@ use crate::entries::Item;
 use crate::history::{History, ReplayStart, Span};
 use crate::layout::{self, BaseSnapshot, Damage, Object};
 use crate::scratch::Scratch;
-use crate::{BackupConfig, Entries, Store};
+use crate::{Entries, Store};
 
 /// A backup as it was when it was opened.
 #[derive(Clone)]
@@ -42,14 +42,9 @@ pub struct Snapshot {
 }
 
 impl Backup {
-    /// Opens a directory, or `s3://BUCKET/PREFIX` with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE` names the
-    /// key of an encrypted backup.
+    /// Opens a backup that is plain or has a key of its own. See [`Store::at`].
     pub fn open(from: &str) -> anyhow::Result<Backup> {
-        Backup::of(Store::open(&BackupConfig {
-            to: from.to_owned(),
-            key_file: std::env::var_os("ONSALE_BACKUP_KEY_FILE").unwrap_or_default().into(),
-            ..BackupConfig::default()
-        })?)
+        Backup::of(Store::at(from)?)
     }
 
     /// Lists the backup in a store.

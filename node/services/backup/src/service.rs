@@ -31,17 +31,7 @@ pub struct Destination {
 
 impl Destination {
     pub fn open(&self, filter: Option<AddressFilter>) -> anyhow::Result<Store> {
-        let settings = self.settings.clone();
-        let config = BackupConfig {
-            to: settings.location,
-            endpoint: settings.endpoint,
-            region: settings.region,
-            access_key_id: settings.access_key_id,
-            secret_access_key: settings.secret_access_key,
-            virtual_hosted: settings.virtual_hosted,
-            ..BackupConfig::default()
-        };
-        Store::entered(&config, &self.key, filter)
+        Store::entered(&self.settings.clone().into(), &self.key, filter)
     }
 }
 
@@ -171,10 +161,12 @@ impl BackupService {
         existing.is_some_and(|it| it.starts_with(&self.data_dir))
     }
 
-    /// It may block.
+    /// The location need not exist yet. It may block.
     pub fn is_on_data_disk(&self, location: &str) -> bool {
-        let device = |path: &Path| path.metadata().map(|it| it.dev()).ok();
-        device(location.as_ref()) == device(&self.data_dir)
+        let device = |path: &Path| {
+            std::path::absolute(path).ok()?.ancestors().find_map(|it| it.metadata().ok()).map(|it| it.dev())
+        };
+        !location.contains("://") && device(location.as_ref()) == device(&self.data_dir)
     }
 
     fn state(&self) -> State {

@@ -9,6 +9,7 @@
 //! A *drill* is a test restore.
 
 mod maintenance;
+mod plain_objects;
 mod shipper;
 mod uploads;
 
@@ -33,7 +34,7 @@ use crate::lag::LagTracker;
 use crate::layout::{self, Damage};
 use crate::metrics::BackupMetrics;
 use crate::reader::{read_head, read_heads};
-use crate::{BackupConfig, Store, now_ms};
+use crate::{BackupConfig, Plaintext, Store, now_ms};
 
 /// How often the threads check for changes of leadership and for shutdown.
 const POLL_INTERVAL: Duration = Duration::from_millis(100);
@@ -305,6 +306,7 @@ impl Shared {
         self.metrics.lag.set(oldest.map_or(0.0, |at| at.elapsed().as_secs_f64()));
         let drill_age_ms = now_ms().saturating_sub(self.last_drill_ms.load(Ordering::Relaxed));
         self.metrics.drill_age.set(drill_age_ms as f64 / 1e3);
+        self.metrics.awaits_key.set((self.store.plaintext() == Some(Plaintext::Continued)).into());
     }
 
     fn ship(self: &Arc<Self>, group: GroupId) {

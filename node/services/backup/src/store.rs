@@ -4,18 +4,20 @@
 mod bucket;
 mod cipher;
 mod directory;
+mod encryption;
 mod guarded;
 
 use std::fmt;
 use std::sync::Arc;
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, anyhow, bail};
 use bytes::Bytes;
 
 use self::cipher::Cipher;
+pub use self::encryption::{DerivedKey, MasterKeySource, Plaintext};
 pub use self::guarded::AddressFilter;
 use crate::BackupConfig;
-use crate::layout::{CHECKPOINTS, CLUSTER, Damage};
+use crate::layout::{CHECKPOINTS, Damage};
 
 /// The most requests that one reader or one deletion has open.
 pub(crate) const PARALLEL_REQUESTS: usize = 32;
@@ -25,7 +27,9 @@ pub(crate) const PARALLEL_REQUESTS: usize = 32;
 pub struct Store {
     backend: Arc<dyn Backend>,
     location: Arc<str>,
+    /// The backup's own key.
     cipher: Option<Arc<Cipher>>,
+    master: Option<Arc<encryption::MasterKeys>>,
 }
 
 /// An object's name, and its length in bytes.
@@ -61,6 +65,13 @@ impl Store {
         Store::with_cipher(config, Store::cipher(config)?)
     }
 
+    /// Opens a directory, or `s3://BUCKET/PREFIX` with the usual `AWS_*` variables. `ONSALE_BACKUP_KEY_FILE` names a
+    /// key of the backup's own.
+    pub fn at(location: &str) -> anyhow::Result<Store> {
+        let key_file = std::env::var_os("ONSALE_BACKUP_KEY_FILE").unwrap_or_default().into();
+        Store::open(&BackupConfig { to: location.to_owned(), key_file, ..BackupConfig::default() })
+    }
+
     /// Opens a store that was entered through the API. It takes nothing from the node's environment.
     pub(crate) fn entered(config: &BackupConfig, key: &[u8], filter: Option<AddressFilter>) -> anyhow::Result<Store> {
         let cipher = Some(Arc::new(Cipher::new(key)?));
@@ -71,12 +82,12 @@ impl Store {
             backend: Arc::new(bucket::Bucket::open_with(bucket, config, |_| None, filter)?),
             location: config.to.as_str().into(),
             cipher,
+            master: None,
         })
     }
 
     fn cipher(config: &BackupConfig) -> anyhow::Result<Option<Arc<Cipher>>> {
-        let key_file = Some(&config.key_file).filter(|path| !path.as_os_str().is_empty());
-        key_file.map(|path| Cipher::read(path).map(Arc::new)).transpose()
+        config.has_key_file().then(|| Cipher::read(&config.key_file).map(Arc::new)).transpose()
     }
 
     fn with_cipher(config: &BackupConfig, cipher: Option<Arc<Cipher>>) -> anyhow::Result<Store> {
@@ -94,7 +105,7 @@ impl Store {
                 bail!("{scheme}:// is not supported. Use a directory or s3://BUCKET/PREFIX")
             }
         };
-        Ok(Store { backend, location: location.into(), cipher })
+        Ok(Store { backend, location: location.into(), cipher, master: None })
     }
 
     /// Returns the store in a directory of this one, with the same key. Nothing is read or written yet.
@@ -108,22 +119,9 @@ impl Store {
         object.map(|object| self.decrypt(name, object)).transpose()
     }
 
-    /// The `cluster` object is read first, so a failure there means a wrong key, and a failure elsewhere means damage.
-    fn decrypt(&self, name: &str, object: Bytes) -> anyhow::Result<Bytes> {
-        let is_encrypted = cipher::is_encrypted(&object);
-        let Some(cipher) = &self.cipher else {
-            ensure!(!is_encrypted, "{self} is encrypted. Provide its key with backup.key_file or --key-file");
-            return Ok(object);
-        };
-        match cipher.decrypt(name, &object) {
-            Some(bytes) => Ok(bytes),
-            None if name != CLUSTER => Err(Damage::new(name, "it cannot be decrypted").into()),
-            None if is_encrypted => bail!("{self} was encrypted with another key"),
-            None => bail!(
-                "{self} is not encrypted. Use it without a key, or start an encrypted \
-                 backup in an empty location"
-            ),
-        }
+    /// Needs no key.
+    pub(crate) fn contains(&self, name: &str) -> anyhow::Result<bool> {
+        Ok(self.backend.get(name).with_context(|| format!("cannot read {self}/{name}"))?.is_some())
     }
 
     /// Reads an object that was listed.
@@ -153,11 +151,7 @@ impl Store {
     }
 
     fn write(&self, name: &str, bytes: Bytes, replace: bool) -> anyhow::Result<()> {
-        let object = match &self.cipher {
-            Some(cipher) => cipher.encrypt(name, &bytes),
-            None => Ok(bytes),
-        };
-        let result = object.and_then(|object| self.writable()?.put(name, object, replace));
+        let result = self.encrypt(name, bytes).and_then(|object| self.writable()?.put(name, object, replace));
         result.with_context(|| format!("cannot write {self}/{name}"))
     }
 

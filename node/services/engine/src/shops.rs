@@ -41,6 +41,11 @@ impl Shops {
             .any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
     }
 
+    pub(crate) fn has_any_public(&self) -> bool {
+        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        all.iter().any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
+    }
+
     /// Returns the shops that can show a partner's orders at an organiser, latest first, each with whether it is running.
     pub fn of(&self, partner: PartnerId, organiser: &str) -> Vec<(Shop, bool)> {
         let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);

@@ -2,7 +2,7 @@
 
 use super::*;
 
-fn until_shipped(local: &LocalCluster) {
+pub(super) fn until_shipped(local: &LocalCluster) {
     let now_ms = MachineClock.now_ms() as i64;
     until("the backup covers the present", || {
         let status = get(local, "/v1/backup");

@@ -48,7 +48,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     call(&old, "DELETE", &format!("/v1/keys/{key}"), json!({}));
     let revision = old.api().event_linearizable(event).unwrap().revision;
     until_backed_up(&config);
-    let drill = onsale(&["backup-drill", "--from", from]);
+    let drill = onsale(&["backup-drill", "--config", path_str(&old.directory().join("node-1.toml"))]);
     assert_ok(drill, "7 orders restored");
     (0..3).for_each(|node| old.kill(node));
 

@@ -43,7 +43,7 @@ fn a_million_orders_are_restored() {
     let target: u64 = std::env::var("ORDERS").map_or(1_000_000, |orders| orders.parse().unwrap());
     let store = tempfile::tempdir().unwrap();
     let mut base = Config::default();
-    base.backup.to = path_str(store.path()).into();
+    (base.backup.to, base.backup.encrypt) = (path_str(store.path()).into(), false);
     let mut old = start_program(&program, 3, base);
     // Twice the seats, so that the cluster is lost in the middle of the rush.
     let plan = venue::plan("Arena", (2 * target).div_ceil(EVENTS * 2_500) as u32, 2_500);

@@ -50,7 +50,8 @@ fn sales_continue_during_backup_outage_and_gap_is_reported() {
     assert!(metric(&old, 0, "onsale_backup_holes_total") >= 1.0);
     sell(&old, event, 4);
     until_backed_up(&config);
-    let drill = onsale(&["backup-drill", "--from", store]);
+    let master_key = old.directory().join("master.key");
+    let drill = onsale(&["backup-drill", "--from", store, "--master-key", path_str(&master_key)]);
     assert_ok(drill, "5 orders restored");
     old.kill(0);
 

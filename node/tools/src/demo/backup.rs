@@ -23,6 +23,8 @@ pub fn configure(args: &Args, settings: &mut Settings) -> anyhow::Result<()> {
     let is_empty = dir.read_dir()?.next().is_none();
     ensure!(is_empty, "--backup: the directory {path} is not empty. Choose a new or empty directory.");
     settings.base.backup.to = dir.canonicalize()?.display().to_string();
+    // The sale is made up, and the demo's master key is deleted with its nodes.
+    settings.base.backup.encrypt = false;
     Ok(())
 }
 

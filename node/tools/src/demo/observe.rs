@@ -41,6 +41,7 @@ const RUNBOOKS: &[(&str, &str)] = pages![
     "backup-behind.md",
     "backup-not-pruned.md",
     "backup-undrilled.md",
+    "backup-unencrypted.md",
     "books-uneven.md",
     "breaker-open.md",
     "calls-shed.md",

@@ -395,6 +395,10 @@ impl Api {
         Ok(Partner { partner_id, name: name.to_owned(), key })
     }
 
+    pub fn waive_backup(&self) -> anyhow::Result<()> {
+        self.call_raw(Method::Post, "/v1/backup/waiver", b"").map(drop)
+    }
+
     pub fn groups(&self) -> anyhow::Result<Vec<Group>> {
         let Groups { groups } = self.call(Method::Get, "/v1/groups", b"")?;
         Ok(groups)

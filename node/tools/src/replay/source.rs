@@ -5,10 +5,11 @@
 //! has the move's number in `fenced_by`, and the second in `arrived_by`. The number 0 means no move.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
-use onsale_backup::{Backup, Item};
+use onsale_backup::{Backup, Item, Store};
 use onsale_cluster::map::{Map, SaleEntry};
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use serde::Serialize;
@@ -41,8 +42,11 @@ pub struct Proof {
     pub sale_digest: u64,
 }
 
-pub fn read(from: &str, event: Option<u64>) -> anyhow::Result<Source> {
-    let backup = Backup::open(from)?;
+pub fn read(from: &str, master_key: Option<&Path>, event: Option<u64>) -> anyhow::Result<Source> {
+    let backup = match master_key {
+        Some(path) => Backup::of(onsale_server::backup_keys::of_file(Store::at(from)?, path)?)?,
+        None => Backup::open(from)?,
+    };
     let map = backup.map()?;
     let event = choose(&map, event)?.clone();
     let id = event.sale_id;

@@ -187,6 +187,9 @@ email-problem_no_backup-remedy = Open Backup in the console, and choose an S3 bu
 email-problem_no_recovery_file-title = The recovery file has not been downloaded
 email-problem_no_recovery_file-cause = No recovery file has the backup's current location and keys, so a lost server could not be restored.
 email-problem_no_recovery_file-remedy = Download the recovery file under Backup in the console, and keep it in a safe place away from the server.
+email-problem_plain_backup-title = The backup is not encrypted
+email-problem_plain_backup-cause = Anybody who can read the backup can forge tickets. It stays unencrypted until you have saved its key.
+email-problem_plain_backup-remedy = Download the recovery file under Backup in the console, and keep it away from the server. The backup is then encrypted where it is.
 
 email-problem_backup_untested-title = The backup is untested
 email-problem_backup_untested-cause = No restore drill has succeeded for two days, so the backup may be unusable.

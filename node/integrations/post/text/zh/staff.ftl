@@ -185,6 +185,9 @@ email-problem_no_backup-remedy = 请在控制台的“备份”中选择 S3 存�
 email-problem_no_recovery_file-title = 尚未下载恢复文件
 email-problem_no_recovery_file-cause = 还没有包含当前备份位置和密钥的恢复文件，服务器一旦丢失将无法恢复。
 email-problem_no_recovery_file-remedy = 请在控制台的“备份”中下载恢复文件，并存放在服务器之外的安全位置。
+email-problem_plain_backup-title = 备份未加密
+email-problem_plain_backup-cause = 任何能读取备份的人都可以伪造门票。在您保存密钥之前，备份不会加密。
+email-problem_plain_backup-remedy = 请在控制台的“备份”中下载恢复文件，并存放在服务器之外。随后备份会在原位置加密。
 
 email-problem_backup_untested-title = 备份未经验证
 email-problem_backup_untested-cause = 已有两天没有成功的恢复演练，备份可能无法使用。

@@ -18,6 +18,7 @@ const when = (at) => timeElement(at, browserZone) || t("backup.never");
 const progress = (status) => [
   callout(TONES[status.state], t(`backup.state.${status.state}`)),
   status.is_on_data_disk && callout("warn", t("backup.same_disk")),
+  status.is_unencrypted && callout("bad", t("backup.unencrypted")),
   status.state !== "off" && [
     h("code", { class: "secret" }, status.destination?.location),
     figures([
@@ -28,6 +29,28 @@ const progress = (status) => [
   ],
   status.last_failure && h("p", { class: "sentence" }, detail(status.last_failure)),
 ];
+
+/**
+ * Returns the steps that the first real sale waits for.
+ * @param {Api["BackupStatus"]} status
+ * @param {Page} page
+ */
+function firstSalePanel({ state, is_on_data_disk, needs_recovery_file }, { may, reload }) {
+  const hasPlace = state === "working" && !is_on_data_disk;
+  const confirmWaiver = () =>
+    formDialog(
+      t("backup.waive"),
+      mutedText(t("backup.waive.hint")),
+      (_, key) => send("POST", "/v1/backup/waiver", undefined, key).then(reload),
+      submit(t("backup.waive"), "danger"),
+    );
+  return panel(
+    { title: t("backup.first"), icon: "alert", hint: t("backup.first.hint") },
+    callout(hasPlace ? "good" : "warn", t("backup.first.place")),
+    callout(hasPlace && !needs_recovery_file ? "good" : "warn", t("backup.first.file")),
+    may("sales:dump") && bar(button(t("backup.waive"), confirmWaiver, "ghost danger")),
+  );
+}
 
 /**
  * @param {Api["BackupStatus"]} status
@@ -139,12 +162,15 @@ function destinationPanel({ destination: old, state }, reload) {
 }
 
 /** @param {Page} page */
-export async function open({ may, signal, reload }) {
+export async function open(page) {
+  const { may, signal, reload } = page;
   const status = await get("/v1/backup", signal);
-  const live = h("div", { class: "stack" });
+  const [steps, live] = [h("div"), h("div", { class: "stack" })];
   await repeat(signal, 2000, async () => {
     const now = await get("/v1/backup", signal);
     refill(live, now, () => progress(now));
+    steps.hidden = !now.blocks_sales;
+    refill(steps, [now.state, now.is_on_data_disk, now.needs_recovery_file], () => firstSalePanel(now, page));
   });
   const [mayChange, isOn] = [may("sales:dump"), status.state !== "off"];
   const test = action(t("backup.test"), (key) =>
@@ -153,9 +179,11 @@ export async function open({ may, signal, reload }) {
   return h(
     "div",
     { class: "narrow stack" },
+    status.blocks_sales && steps,
     panel({ title: t("backup.status"), icon: "clock", actions: mayChange && isOn && test }, live),
+    mayChange && isOn && recoveryPanel(status, reload),
     status.is_from_file
       ? callout("info", t("backup.from_file", { days: String(status.destination?.keep_days) }))
-      : mayChange && [isOn && recoveryPanel(status, reload), destinationPanel(status, reload)],
+      : mayChange && destinationPanel(status, reload),
   );
 }

@@ -50,7 +50,11 @@ export async function open(page) {
     const title = sentence(same[0].risk);
     const rows = same.map((setting) => [
       setting.event_id ? link(setting.subject, `#/events/${setting.event_id}`) : setting.subject || t("safety.server"),
-      setting.fix ? fixButton(page, t("safety.fix"), [setting]) : "",
+      setting.fix
+        ? fixButton(page, t("safety.fix"), [setting])
+        : /backup|recovery_file/.test(kind)
+          ? link(t("backup.open"), "#/backup", "button")
+          : "",
     ]);
     const actions =
       same.length > 1 && same[0].fix && fixButton(page, t("safety.fix_all", { count: same.length }), same);

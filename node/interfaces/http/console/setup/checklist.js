@@ -103,7 +103,17 @@ function items(page, performances, facts) {
   );
   /** @param {unknown[]} lacking */
   const state = (lacking) => (lacking.length ? "missing" : "done");
+  const isOperator = page.may("sales:dump");
+  /** @type {Item} */
+  const backup = {
+    name: "safe",
+    icon: "server",
+    state: "missing",
+    text: t(isOperator ? "checklist.safe.missing" : "checklist.safe.ask"),
+    control: isOperator && link(t("backup.open"), "#/backup", "button"),
+  };
   return [
+    ...(facts[0].awaits_backup ? [backup] : []),
     {
       name: "prices",
       icon: "tag",
@@ -216,6 +226,9 @@ export async function putOnSale(
 ) {
   const facts = await readFacts(performances, page.signal);
   if (facts.some(({ currency }) => !currency)) throw new Error(t("launch.unpriced"));
+  if (facts.some(({ awaits_backup, test_mode }) => awaits_backup && !test_mode)) {
+    throw new Error(t(page.may("sales:dump") ? "checklist.safe.missing" : "checklist.safe.ask"));
+  }
   const missing = items(page, performances, facts).filter(({ state }) => state === "missing");
   if (facts[latest(facts)].rehearsal.failed) {
     missing.push({ name: "rehearsal", icon: "flask", state: "missing", text: t("checklist.rehearsal.failed") });

@@ -40,6 +40,7 @@ impl Admin {
         let dispatcher = self.dispatcher();
         let mut checklist = Checklist {
             test_mode: entry.test_mode,
+            awaits_backup: self.sales_await_backup().await,
             has_refund_rule: onsale_prices::policy::has_key(&policy.source, &["returns"]),
             has_mail_server: self.sends_email(&entry.organiser),
             sends_email: has_destination && dispatcher.sends_email(&entry.organiser, &policy.destinations),

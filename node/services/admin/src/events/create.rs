@@ -44,6 +44,9 @@ impl Admin {
         if event.invited_only == Some(false) {
             self.require_owner()?;
         }
+        if !event.rules.test_mode && event.details.sale_opens_at_ms > 0 {
+            Box::pin(self.clear_first_sale()).await?;
+        }
         event.details.default_duration_ms = self.has_safe_defaults().then_some(defaults::EVENT_DURATION_MS);
         let blueprint = self.build_blueprint(&event).await?;
         let bytes_max = self.parts.cluster.entry_bytes_max();

@@ -1,17 +1,19 @@
-//! Shows, tests and changes the backup's destination, and issues the recovery file.
+//! Shows, tests and changes the backup's destination.
 
+mod first_sale;
 mod follow;
+mod recovery_file;
 mod stored;
 
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use onsale_api::backup::{BackupDestination, BackupStatus, RecoveryFile};
+use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
-use onsale_backup::ProbeFailure;
 use onsale_backup::service::{BackupService, Destination};
+use onsale_backup::{BackupConfig, Plaintext, ProbeFailure};
 use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::MapFailure;
 use onsale_proto::log::v1::PutBackup;
@@ -22,17 +24,13 @@ use tokio::time::{Instant, sleep, timeout};
 pub use self::stored::open_stored_backup;
 use crate::Admin;
 use crate::refusals::{internal, map_change_failed};
-use crate::safeguard::{DestinationChange, RECOVERY_FILE};
+use crate::safeguard::DestinationChange;
 use crate::type_erased::blocking;
 
 /// A network file system can hang for ever.
 const PROBE_TIMEOUT: Duration = Duration::from_secs(25);
 /// How long a probe waits for the first shipment of a new backup.
 const START_TIMEOUT: Duration = Duration::from_secs(15);
-
-const INSTRUCTIONS: &str = "Keep this file secret, and away from the server. To replace a lost server, install and set \
-    up Onsale on a new one, stop the service, and run: onsale restore --recovery-file THIS_FILE --in-place --config \
-    /etc/onsale/onsale.toml /var/lib/onsale";
 
 #[derive(Default)]
 pub(crate) struct State {
@@ -63,6 +61,7 @@ impl Admin {
         let file = service.config.clone();
         status.is_from_file = file.is_on();
         status.needs_recovery_file = self.needs_recovery_file();
+        status.is_unencrypted = self.backup_plaintext().is_some();
         status.destination = if file.is_on() {
             Some(BackupDestination { location: file.to, keep_days: Some(file.keep_days), ..Default::default() })
         } else {
@@ -75,22 +74,21 @@ impl Admin {
             let is_same = blocking(move || service.is_on_data_disk(&shown.location));
             status.is_on_data_disk = matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
         }
+        status.blocks_sales = self.guards_first_sale() && first_sale::obstacle(&status).is_some();
         status
     }
 
-    fn has_backup_in_file(&self) -> bool {
-        self.backup.service.get().is_some_and(|it| it.config.is_on())
+    fn backup_in_file(&self) -> Option<&BackupConfig> {
+        self.backup.service.get().map(|it| &it.config).filter(|it| it.is_on())
     }
 
     pub(crate) fn has_backup(&self) -> bool {
-        self.has_backup_in_file() || self.map().active_backup().is_some()
+        self.backup_in_file().is_some() || self.map().active_backup().is_some()
     }
 
-    pub(crate) fn needs_recovery_file(&self) -> bool {
-        let map = self.map();
-        let rotated_to = map.keyring.as_ref().and_then(|it| it.key_ids.last());
-        let in_file = map.active_backup().map(|it| it.recovery_key_id);
-        !self.has_backup_in_file() && in_file.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
+    /// Returns why the running backup is not encrypted.
+    pub(crate) fn backup_plaintext(&self) -> Option<Plaintext> {
+        self.backup.service.get()?.store()?.plaintext()
     }
 
     /// Writes to the running backup and reads it. Returns its location, or `None` if there is no backup.
@@ -141,25 +139,6 @@ impl Admin {
         put.is_on = false;
         let change = DestinationChange::new("backup", "").value("location", &put.location, "");
         self.store_backup(put, change).await
-    }
-
-    pub async fn recovery_file(&self) -> Answer<RecoveryFile> {
-        self.changeable_backup()?;
-        let put = self.map().active_backup().cloned();
-        let mut put = put.ok_or_else(|| conflict(message!("backup.none")))?;
-        let master = self.shop_master().await.map_err(|it| conflict(it.to_string()))?;
-        let Destination { settings, key } = stored::decrypt(&put, &master).map_err(|it| conflict(it.to_string()))?;
-        put.recovery_key_id = master.key_id();
-        // The keys leave the node only once the audit log has recorded that.
-        let change = DestinationChange::new(RECOVERY_FILE, "").value("recovery file", "", "downloaded");
-        self.store_backup(put, change).await?;
-        Ok(RecoveryFile {
-            instructions: INSTRUCTIONS.into(),
-            created_at: onsale_api::timestamp::format(self.now_ms() as i64),
-            destination: settings,
-            backup_key: hex::encode(key),
-            master_keys: master.export(),
-        })
     }
 
     fn changeable_backup(&self) -> Answer<&Arc<BackupService>> {

@@ -70,6 +70,7 @@ kinds! {
     FONT_MISSING "font_missing" false,
     DISK_LOW "disk_low" false,
     NO_BACKUP "no_backup" false,
+    PLAIN_BACKUP "plain_backup" false,
     NO_RECOVERY_FILE "no_recovery_file" false,
     BACKUP_UNTESTED "backup_untested" false,
 }

@@ -1,5 +1,5 @@
 //! Maintains the backup of the groups that this node leads: requests snapshots to repair damage, merges small chunks,
-//! and enforces retention.
+//! enforces retention, and encrypts what was written before the backup had a key.
 //!
 //! A *chunk* is an object with a range of log entries. The *claim* proves that the store still belongs to this cluster.
 
@@ -9,6 +9,7 @@ use std::time::{Duration, Instant};
 use anyhow::Context as _;
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
 
+use super::plain_objects::PlainObjects;
 use super::{ErrorLog, Shared};
 use crate::layout::{self, Chunk, Damage, Object};
 use crate::reader::{read_heads, read_history};
@@ -35,6 +36,7 @@ pub fn run(shared: &Shared) {
     let mut errors = ErrorLog::default();
     let mut groups = BTreeMap::<GroupId, GroupState>::new();
     let mut pruned_at: Option<Instant> = None;
+    let mut plain_objects = PlainObjects::default();
     while !shared.is_stopping() {
         if !shared.cluster.ready() {
             shared.pause(shared.interval);
@@ -52,6 +54,9 @@ pub fn run(shared: &Shared) {
             let has_failed = outcome.is_err();
             shared.metrics.retention_failing.set(has_failed.into());
             errors.record(shared, outcome);
+        }
+        if led_groups.contains(&ROOT_GROUP) {
+            errors.record(shared, plain_objects.encrypt(shared).context("cannot encrypt the backup's older objects"));
         }
         errors.record(shared, shared.repair_uploads());
         if !led_groups.is_empty() {

@@ -1,7 +1,7 @@
 //! Encrypts a backup's objects with AES-256-GCM. Names and sizes stay visible.
 //!
-//! An object is `MAGIC`, a random nonce, and the ciphertext with its tag. Its name is authenticated too, so no object
-//! can take another's place.
+//! An object is a header that gives its `Format`, a random nonce, and the ciphertext with its tag. Its name is
+//! authenticated too, so no object can take another's place.
 
 use std::path::Path;
 
@@ -10,12 +10,37 @@ use bytes::Bytes;
 use onsale_auth::secret::random;
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-const MAGIC: &[u8; 8] = b"ONSALEE1";
+const OWN_KEY_MAGIC: &[u8; 8] = b"ONSALEE1";
+/// The key's ID follows it.
+const MASTER_KEY_MAGIC: &[u8; 8] = b"ONSALEE2";
 
 pub(super) struct Cipher(LessSafeKey);
 
-pub(super) fn is_encrypted(bytes: &[u8]) -> bool {
-    bytes.starts_with(MAGIC)
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(super) enum Format {
+    Plain,
+    /// Encrypted with the backup's own key.
+    OwnKey,
+    /// Encrypted with the key that is derived from the master key with this ID.
+    MasterKey(u64),
+}
+
+impl Format {
+    pub fn of(object: &[u8]) -> Format {
+        match object.strip_prefix(MASTER_KEY_MAGIC).and_then(<[u8]>::first_chunk) {
+            Some(id) => Format::MasterKey(u64::from_be_bytes(*id)),
+            None if object.starts_with(OWN_KEY_MAGIC) => Format::OwnKey,
+            None => Format::Plain,
+        }
+    }
+
+    fn header(self) -> Vec<u8> {
+        match self {
+            Format::Plain => Vec::new(),
+            Format::OwnKey => OWN_KEY_MAGIC.to_vec(),
+            Format::MasterKey(id) => [*MASTER_KEY_MAGIC, id.to_be_bytes()].concat(),
+        }
+    }
 }
 
 impl Cipher {
@@ -30,14 +55,15 @@ impl Cipher {
         Ok(Cipher(LessSafeKey::new(key)))
     }
 
-    pub fn encrypt(&self, name: &str, bytes: &[u8]) -> anyhow::Result<Bytes> {
+    pub fn encrypt(&self, format: Format, name: &str, bytes: &[u8]) -> anyhow::Result<Bytes> {
         let nonce: [u8; NONCE_LEN] = random()?;
-        let mut object = Vec::with_capacity(MAGIC.len() + NONCE_LEN + bytes.len() + AES_256_GCM.tag_len());
-        for part in [&MAGIC[..], &nonce, bytes] {
+        let header = format.header();
+        let mut object = Vec::with_capacity(header.len() + NONCE_LEN + bytes.len() + AES_256_GCM.tag_len());
+        for part in [&header[..], &nonce, bytes] {
             object.extend_from_slice(part);
         }
         let nonce = Nonce::assume_unique_for_key(nonce);
-        let (key, body) = (&self.0, &mut object[MAGIC.len() + NONCE_LEN..]);
+        let (key, body) = (&self.0, &mut object[header.len() + NONCE_LEN..]);
         let tag = key.seal_in_place_separate_tag(nonce, Aad::from(name), body);
         let tag = tag.map_err(|_| anyhow!("it is too large to encrypt"))?;
         object.extend_from_slice(tag.as_ref());
@@ -46,7 +72,7 @@ impl Cipher {
 
     /// Returns `None` if the object was changed, or was not encrypted with this key under this name.
     pub fn decrypt(&self, name: &str, object: &[u8]) -> Option<Bytes> {
-        let (nonce, body) = object.strip_prefix(MAGIC)?.split_first_chunk()?;
+        let (nonce, body) = object.get(Format::of(object).header().len()..)?.split_first_chunk()?;
         let (nonce, mut body) = (Nonce::assume_unique_for_key(*nonce), body.to_vec());
         let plaintext = self.0.open_in_place(nonce, Aad::from(name), &mut body);
         let length = plaintext.ok()?.len();

@@ -58,6 +58,10 @@ impl Key {
             wrapping: Arc::new(cipher(&sign(secret, b"onsale wrapping")).expect("SHA-256 gives 32 bytes")),
         }
     }
+
+    fn backup_key(&self) -> (u64, [u8; 32]) {
+        (self.id, derive(&self.deriving, "backup", &[]))
+    }
 }
 
 fn sign(key: &[u8; 32], message: &[u8]) -> [u8; 32] {
@@ -131,6 +135,16 @@ impl MasterKeys {
     /// Returns the lines of a master key file: the retired keys, and then the current one.
     pub fn export(&self) -> Vec<String> {
         self.keys.iter().map(|it| hex::encode(it.secret)).collect()
+    }
+
+    /// Returns the backup key of each retired key and then of the current one, with that key's ID.
+    pub fn backup_keys(&self) -> Vec<(u64, [u8; 32])> {
+        self.keys.iter().map(Key::backup_key).collect()
+    }
+
+    /// Like `backup_keys`, but includes the file's other keys.
+    pub fn all_backup_keys(&self) -> Vec<(u64, [u8; 32])> {
+        self.all_keys().map(Key::backup_key).collect()
     }
 
     pub fn encrypt_person(&self, event_id: u64, partner: PartnerId, person: &Person) -> Result<Envelope, Rejection> {

@@ -178,6 +178,12 @@ impl MasterKeyFile {
         MasterKeys::unlock(&secrets, keyring.as_ref()).map(Arc::new)
     }
 
+    /// Like `read_early`, but keeps to the keys that the node already uses, whatever the file has now.
+    pub fn read_in_use(&self) -> Option<Arc<MasterKeys>> {
+        let is_used = self.cache().master.is_some();
+        if is_used { self.read().ok() } else { self.read_early() }
+    }
+
     fn cache(&self) -> MutexGuard<'_, KeyCache> {
         self.cache.lock().unwrap_or_else(PoisonError::into_inner)
     }
@@ -195,8 +201,8 @@ impl MasterKeyFile {
         match linked {
             Ok(()) => tracing::warn!(
                 file = %self.path.display(),
-                "created a master key for personal data. Back it up, separately from the \
-                 data directory"
+                "created a master key for personal data and the backup. Save it away from this server, with \
+                 `onsale ctl backup recovery-file`"
             ),
             Err(error) if error.kind() == io::ErrorKind::AlreadyExists => {}
             Err(error) => return Err(error.into()),

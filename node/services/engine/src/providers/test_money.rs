@@ -41,6 +41,11 @@ impl Providers {
         providers
     }
 
+    /// Returns whether this node's shop or a separate one has a public URL.
+    pub fn has_any_public_shop(&self) -> bool {
+        self.has_public_shop || self.router().is_some_and(|it| it.shops().is_some_and(|it| it.has_any_public()))
+    }
+
     pub fn is_barred(&self, provider: &Provider, sale: SaleId) -> bool {
         if self.allows_test_payments || !provider.is_test_mode() {
             return false;

@@ -4,6 +4,7 @@ console-audit-action-audit = Audit checkpoint
 console-audit-action-backup = Backup
 console-audit-action-backup-recovery-file = Recovery file
 console-audit-action-backup-test = Backup tested
+console-audit-action-backup-waiver = Backup waived
 console-audit-action-badges = Badges
 console-audit-action-bank = Bank bookings
 console-audit-action-bank-transfers = Bank transfers

@@ -4,6 +4,7 @@ console-audit-action-audit = 审计检查点
 console-audit-action-backup = 备份
 console-audit-action-backup-recovery-file = 恢复文件
 console-audit-action-backup-test = 测试备份
+console-audit-action-backup-waiver = 放弃备份
 console-audit-action-badges = 胸卡
 console-audit-action-bank = 银行入账
 console-audit-action-bank-transfers = 银行转账

@@ -51,7 +51,9 @@ impl Admin {
             }
             // A finding must last for two rounds, so that a startup or an election does not raise one.
             let mut findings = Vec::from_iter(current.iter().filter(|it| previous.contains(*it)).cloned());
-            if self.needs_recovery_file() {
+            if self.backup_plaintext() == Some(onsale_backup::Plaintext::Continued) {
+                findings.push(finding(Kind::PLAIN_BACKUP, String::new()));
+            } else if self.needs_recovery_file() {
                 findings.push(finding(Kind::NO_RECOVERY_FILE, String::new()));
             }
             if !self.has_backup() {
