@@ -39,6 +39,8 @@ pub const SNAPSHOT_PARTS: Level = 4;
 pub const REVOKED_TOKENS: Level = 5;
 /// An installation that is founded at this level keeps no unsafe default of earlier releases.
 pub const KEPT_DEFAULTS: Level = 5;
+/// The map has a lock for rollouts.
+pub const ROLLOUT_LOCKS: Level = 5;
 /// A forced takeover begins a recovery, which the map records.
 pub(crate) const RECOVERIES: Level = 5;
 /// The map records the recovery file of any backup, and why real sales may open.

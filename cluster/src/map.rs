@@ -31,6 +31,7 @@ mod rehearsal;
 mod rejection;
 mod revoked_tokens;
 mod rewind;
+mod rollout;
 mod sale;
 mod second_factor;
 mod sellers;
@@ -151,6 +152,8 @@ pub struct Map {
     pub restore_id: u64,
     /// The last restore, recovery or forced takeover.
     pub recovery: Option<Arc<onsale_proto::log::v1::Recovery>>,
+    /// The lock of the last rollout, unless that has released it. It may have expired.
+    pub rollout_lock: Option<onsale_proto::log::v1::RolloutLock>,
     /// The number of accepted changes.
     pub version: u64,
     /// See [`Map::has_removed`].
@@ -230,6 +233,7 @@ impl Map {
             }
             Change::ClearSales(clearance) => self.clear_sales(*clearance),
             Change::PutRecovery(put) => self.put_recovery(put),
+            Change::PutRolloutLock(put) => self.put_rollout_lock(put),
             Change::PutKeyring(put) => self.put_keyring(put),
             Change::ReplaceSecret(replace) => self.replace_secret(replace),
             Change::ScheduleSale(schedule) => self.schedule_sale(schedule),

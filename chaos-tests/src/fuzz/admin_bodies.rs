@@ -93,6 +93,7 @@ pub const BODIES: &[&str] = &[
     "RevisePlan",
     "MembershipTerms",
     "VoidTickets",
+    "LockRollout",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -274,6 +275,7 @@ pub fn run(data: &[u8]) {
         76 => check(read(&body), check_revision),
         77 => check(read(&body), check_membership),
         78 => check(read::<requests::VoidTickets>(&body), |_| Ok(())),
+        79 => check(read::<requests::LockRollout>(&body), |_| Ok(())),
         _ => check_text(&body),
     }
 }

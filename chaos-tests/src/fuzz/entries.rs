@@ -176,6 +176,7 @@ fn changes() -> Vec<Change> {
             location: "s3://tickets/onsale".into(),
             ..Default::default()
         }),
+        Change::PutRolloutLock(log::RolloutLock { id: "a".into(), until_ms: 9, ..Default::default() }),
         Change::PutRecovery(log::Recovery { revision: 2, step: log::RecoveryStep::Done.into(), ..Default::default() }),
         Change::PutKeyring(log::PutKeyring {
             keyring: Some(log::Keyring { revision: 1, key_ids: vec![3, 5], ..Default::default() }),

@@ -164,6 +164,8 @@ pub(crate) fn draft(change: &Change, level: Level) -> Option<AuditRecord> {
         }
         Change::PutComparison(put) => (format!("comparison of payment account {}", put.account), 0),
         Change::PutBackup(put) => (format!("backup {:?}", put.location), 0),
+        Change::PutRolloutLock(put) if put.until_ms > put.at_ms => (format!("rollout {} has the lock", put.id), 0),
+        Change::PutRolloutLock(put) => (format!("rollout {} has ended", put.id), 0),
         Change::PutRecovery(put) => (put.step().as_str_name().to_lowercase(), 0),
         Change::SaveRecoveryFile(_) => ("recovery file".to_owned(), 0),
         Change::ClearSales(clearance) => {

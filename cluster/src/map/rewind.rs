@@ -73,6 +73,7 @@ impl Map {
             restore_id: _,
             // Dropped: they prove nothing about the new servers.
             rehearsals,
+            rollout_lock,
             // Follows the actors that are restored.
             organisers: _,
             // Switched off by every restore, because the location belongs to the original cluster.
@@ -215,6 +216,7 @@ impl Map {
         let changed_overrides = changed(&*overrides, &later.overrides);
         report.note_undone("load shedding or circuit breaker", changed_overrides);
         rehearsals.clear();
+        *rollout_lock = None;
         // An invitation works only once, and may have been used since.
         invitations.clear();
         report.note_undone("node invitation", later.invitations.keys());

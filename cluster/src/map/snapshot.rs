@@ -59,6 +59,7 @@ impl Map {
             removed_nodes,
             reference_salt,
             rehearsals,
+            rollout_lock,
             owner_emails,
             webhooks,
             profiles,
@@ -131,6 +132,7 @@ impl Map {
             tills,
             platform_ibans: platform_ibans.iter().cloned().collect(),
             restore_id: *restore_id,
+            rollout_lock: rollout_lock.clone(),
             recovery: recovery.as_deref().cloned(),
             reference_salt: reference_salt.clone(),
             second_factor_teams: second_factor_teams.iter().cloned().collect(),
@@ -184,6 +186,7 @@ impl Map {
             removed_nodes,
             reference_salt,
             rehearsals,
+            rollout_lock,
             owner_emails,
             webhooks,
             halls,
@@ -211,6 +214,7 @@ impl Map {
         };
         let mut map = Map {
             restore_id,
+            rollout_lock,
             recovery: recovery.map(Into::into),
             reference_salt: bytes::Bytes::copy_from_slice(&reference_salt),
             platform_ibans: platform_ibans.into_iter().collect(),

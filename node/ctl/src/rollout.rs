@@ -1,10 +1,11 @@
 //! `onsale ctl rollout`: restarts one node at a time with the operator's shell command, and stops at the first problem.
 //!
 //! It keeps no state. Each node reports its version, so repeating the command resumes an interrupted rollout. `health`
-//! assesses the cluster, and `alerts` queries Prometheus.
+//! assesses the cluster, `alerts` queries Prometheus, and `lock` keeps other rollouts out.
 
 mod alerts;
 mod health;
+mod lock;
 
 use std::collections::BTreeSet;
 use std::process::{Command, Stdio};
@@ -17,6 +18,7 @@ use health::{Health, Node, Version};
 use onsale_cluster::level;
 
 use self::alerts::Alerts;
+use self::lock::Lock;
 use super::Output;
 use crate::client::Client;
 use crate::top::poll::Poller;
@@ -59,16 +61,22 @@ struct Runner {
     args: Rollout,
     poller: Poller,
     alerts: Option<Alerts>,
+    lock: Option<Lock>,
     /// The restarted nodes, as they were first seen after their restart.
     done: Vec<Node>,
 }
 
 pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
-    require_served_level(client)?;
+    let lock = if served_level(client)? >= u64::from(level::ROLLOUT_LOCKS) {
+        Some(Lock::take(client)?)
+    } else {
+        eprintln!("This cluster has no lock for rollouts until its upgrade is finished. Run only one at a time.");
+        None
+    };
     let alerts = args.prometheus.as_deref();
     let alerts = alerts.map(|url| Alerts::new(url, &args.ignore_alert));
     let mut runner =
-        Runner { alerts: alerts.transpose()?, poller: Poller::new(client, Vec::new()), args, done: Vec::new() };
+        Runner { alerts: alerts.transpose()?, poller: Poller::new(client, Vec::new()), lock, args, done: Vec::new() };
     let mut remaining = runner.plan()?;
     let mut restarted = Vec::new();
     while !remaining.is_empty() {
@@ -90,17 +98,18 @@ pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
 }
 
 /// Asks for nothing but the level, because an older release lacks other routes and fields.
-fn require_served_level(client: &Client) -> anyhow::Result<()> {
+fn served_level(client: &Client) -> anyhow::Result<u64> {
     let nodes: serde_json::Value = client.get("/v1/nodes")?;
+    let log_level = nodes["log_level"].as_u64().unwrap_or(0);
     ensure!(
-        nodes["log_level"].as_u64() >= Some(level::SERVED.into()),
+        log_level >= u64::from(level::SERVED),
         "the cluster's log level is below {}, so an upgraded node would not serve. If every node runs {}, run \
          `onsale ctl upgrade finish` first. Otherwise stop all nodes, install this version, and start them, which \
          migrates the data",
         level::SERVED,
         level::first_release(level::SERVED)
     );
-    Ok(())
+    Ok(log_level)
 }
 
 impl Runner {
@@ -141,6 +150,7 @@ impl Runner {
     fn step(&mut self, remaining: &BTreeSet<u64>) -> anyhow::Result<u64> {
         let interrupt = self.args.interrupt;
         let node = self.wait(GRACE, |health| health.next_to_restart(remaining, interrupt).cloned())?;
+        self.lock.as_ref().map_or(Ok(()), Lock::renew)?;
         eprintln!("node {}: running the command", node.id);
         self.restart(&node)?;
         let timeout = Duration::from_secs(self.args.within_s);

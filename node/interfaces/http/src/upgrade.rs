@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use onsale_api::problem::Problem;
+use onsale_api::requests::LockRollout;
 use onsale_api::responses::Upgrade;
 use onsale_auth::role::Right::*;
 use schemars::JsonSchema;
@@ -33,6 +34,9 @@ pub fn routes(routes: &mut RouteTable) {
     routes.get("/v1/upgrade/preview", needs(ReadNodes), preview)
         .response::<Upgrade>()
         .summary("Lists the events whose behaviour would change if the upgrade were finished. It changes nothing.");
+    routes.put("/v1/upgrade/lock", needs(ManageNodes), lock)
+        .body::<LockRollout>()
+        .summary("Takes, renews or releases the lock for rollouts.");
     routes.post("/v1/upgrade/finish", needs(ManageNodes), finish)
         .query::<FinishQuery>()
         .response::<Upgrade>()
@@ -59,6 +63,11 @@ pub async fn show(call: Call) -> Response {
         Ok(Upgrade { migration, ..upgrade })
     })
     .await
+}
+
+async fn lock(call: Call) -> Response {
+    let request: LockRollout = call.json()?;
+    call.reply_empty(move |admin| async move { admin.lock_rollout(request).await }).await
 }
 
 /// Finishes the upgrade. This is idempotent.

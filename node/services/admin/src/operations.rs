@@ -14,6 +14,7 @@ pub mod problems;
 mod reapply;
 mod reinstate;
 mod retention;
+mod rollouts;
 mod shedding;
 mod standby;
 mod transactions;

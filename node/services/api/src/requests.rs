@@ -46,7 +46,7 @@ pub use self::emails::{EmailPart, EmailQuery, TestMessage};
 pub use self::events::{ChangeEvent, CreateEvent, CreateEventQuery};
 pub use self::feature_flags::SetRelease;
 pub use self::ledger::{BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};
-pub use self::nodes::{Invite, Join, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer};
+pub use self::nodes::{Invite, Join, LockRollout, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer};
 pub use self::partners::{AddKey, AddPartner, RevokeKeyQuery};
 pub use self::payments::RefundCharge;
 pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};

@@ -592,6 +592,7 @@ impl Route {
             }
             (_, "/v1/cluster/recover") => json!({ "lost_nodes": [77], "accept_data_loss": true }),
             (_, "/v1/standby/take-over") => json!({ "site": "west" }),
+            (_, "/v1/upgrade/lock") => json!({ "id": "matrix", "ttl_s": 45 }),
             (_, "/v1/nodes/{node_id}/log-filter") => json!({ "filter": "info,onsale=trace" }),
             (_, "/v1/nodes/{node_id}/clock/confirm") => {
                 json!({ "time": onsale_tools::local::api::time_in(Default::default()) })

@@ -72,6 +72,19 @@ pub struct Replace {
     pub peer_address: Option<String>,
 }
 
+/// Takes, renews or releases the lock that keeps two rollouts from restarting nodes at the same time.
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct LockRollout {
+    /// A random ID of the rollout. Only a request with the same ID can change the lock before it expires.
+    pub id: String,
+    /// Who runs the rollout. Other rollouts are shown this.
+    #[serde(default)]
+    pub holder: String,
+    /// The seconds until the lock expires, at most 3,600. 0 releases it.
+    pub ttl_s: u32,
+}
+
 /// Makes the standby site active.
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
