@@ -67,6 +67,8 @@ pub struct Sales {
     cluster_level: level::GroupLevel,
     /// The sales of a group below this level act as followers.
     served_level: level::GroupLevel,
+    /// While it is set, all sales act as followers.
+    is_stopped: std::sync::atomic::AtomicBool,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
     weights: tokio::sync::Mutex<budget::Weights>,
 }
@@ -140,6 +142,7 @@ impl Sales {
             next_creation: Default::default(),
             cluster_level: Default::default(),
             served_level: Default::default(),
+            is_stopped: Default::default(),
             groups: Default::default(),
             weights: Default::default(),
         });
@@ -415,6 +418,15 @@ impl Sales {
     /// any group starts.
     pub fn serve_from(&self, level: Level) {
         self.served_level.raise(level);
+    }
+
+    /// Keeps calls, timers and leader tasks away from all sales, or lets them continue.
+    pub async fn set_stopped(&self, is_stopped: bool) {
+        if self.is_stopped.swap(is_stopped, std::sync::atomic::Ordering::AcqRel) != is_stopped {
+            for machine in self.machines() {
+                machine.republish_term().await;
+            }
+        }
     }
 
     /// Returns whether every group on this node has reached the level of `serve_from`.

@@ -32,7 +32,8 @@ pub struct Config {
     /// This node's location, or empty if unspecified. Nodes in the same site and zone may fail together.
     pub site: String,
     pub zone: String,
-    /// While this node leads the root group, it moves replicas off nodes that are silent this long. 0 disables that.
+    /// While this node leads the root group, it moves replicas off nodes that are silent this long, outside on-sales. 0
+    /// disables that.
     pub repair_after_ms: u64,
     pub heartbeat_ms: u64,
     pub election_min_ms: u64,
@@ -59,6 +60,10 @@ pub struct Config {
     /// Whether this node's data is being migrated from a lower log level. The application then calls
     /// `Cluster::allow_migration` and `Cluster::end_migration`.
     pub migrates: bool,
+    /// Whether nothing sells until the application has called `Cluster::set_witness`. Otherwise no fence is read.
+    pub awaits_witness: bool,
+    /// The duration of a lease. It must be the same on all nodes.
+    pub lease_ms: u64,
     pub log: crate::log::Config,
 }
 
@@ -88,6 +93,8 @@ impl Default for Config {
             digest_entries: 256,
             is_always_busy: false,
             migrates: false,
+            awaits_witness: false,
+            lease_ms: 15_000,
             log: crate::log::Config::default(),
         }
     }
@@ -104,6 +111,15 @@ impl Config {
 
     pub(crate) fn election_max(&self) -> Duration {
         Duration::from_millis(self.election_max_ms)
+    }
+
+    pub(crate) fn lease(&self) -> Duration {
+        Duration::from_millis(self.lease_ms)
+    }
+
+    /// Returns a lease, and a margin for entries in flight and for clocks that run at different rates.
+    pub(crate) fn fence_delay(&self) -> Duration {
+        self.lease() + self.lease() / 5
     }
 
     /// Returns how long a peer may send nothing. A busy machine can stall a process for a good part of a second.

@@ -39,6 +39,8 @@ pub const SNAPSHOT_PARTS: Level = 4;
 pub const REVOKED_TOKENS: Level = 5;
 /// An installation that is founded at this level keeps no unsafe default of earlier releases.
 pub const KEPT_DEFAULTS: Level = 5;
+/// Every node reads the fence, and sells under a lease if the cluster has a standby site.
+pub(crate) const FENCES: Level = 5;
 /// The map has a lock for rollouts.
 pub const ROLLOUT_LOCKS: Level = 5;
 /// A forced takeover begins a recovery, which the map records.

@@ -12,7 +12,8 @@
 //!  restore  builds a data directory from a backup
 //!  migration  finds data whose log level is too low to serve
 //!  author   attributes log entries to a person
-//!  machine, group   the two interfaces to the application
+//!  permit   whether this node may sell
+//!  machine, group, witness   the interfaces to the application
 //! ```
 
 pub mod author;
@@ -35,6 +36,7 @@ mod metrics;
 pub mod migration;
 mod network;
 pub mod node;
+mod permit;
 mod placement;
 pub mod production;
 mod replica;
@@ -46,10 +48,12 @@ pub mod socket;
 pub mod types;
 pub mod uploads;
 mod wire;
+pub mod witness;
 
 pub use config::{Config, Founder};
 pub use data_dir::DataDirError;
 pub use network::date::DateLayer;
 pub use network::peers::PeerChannel;
 pub use node::{Cluster, DigestStatus, Levels, RaiseFailure, StartCluster};
+pub use permit::SalesStop;
 pub use replica::{GroupStatus, ReplicaStartFailure, ReplicaState};

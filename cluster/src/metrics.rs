@@ -7,6 +7,7 @@ use prometheus::{
     Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 
+use crate::permit::SalesStop;
 use crate::types::{GroupId, Term};
 
 const GROUP: &[&str] = &["group"];
@@ -40,6 +41,8 @@ pub(crate) struct ClusterMetrics {
     unreachable_from: IntGauge,
     unrecognised: IntGauge,
     absent_nodes: IntGauge,
+    replaced: IntGauge,
+    lease_expired: IntGauge,
     underreplicated: IntGauge,
     standby_lag: Gauge,
 }
@@ -76,6 +79,14 @@ impl ClusterMetrics {
             "Nodes marked absent after being unreachable for longer than \
              cluster.repair_after_s.",
         )?;
+        let replaced = IntGauge::new(
+            "onsale_cluster_fenced",
+            "1 if this node has stopped selling for good, because another cluster has replaced its own.",
+        )?;
+        let lease_expired = IntGauge::new(
+            "onsale_cluster_lease_expired",
+            "1 if this node has stopped selling, because neither the backup store nor the standby site responds.",
+        )?;
         let standby_lag = Gauge::new(
             "onsale_cluster_standby_lag_seconds",
             "Replication lag of this standby's slowest group, in seconds. 0 on other nodes.",
@@ -88,6 +99,8 @@ impl ClusterMetrics {
         Ok(ClusterMetrics {
             underreplicated: register(registry, underreplicated)?,
             absent_nodes: register(registry, absent_nodes)?,
+            replaced: register(registry, replaced)?,
+            lease_expired: register(registry, lease_expired)?,
             standby_lag: register(registry, standby_lag)?,
             leader: gauge(
                 "onsale_raft_leader",
@@ -140,6 +153,11 @@ impl ClusterMetrics {
 
     pub(crate) fn set_unreachable_from(&self, peers: usize) {
         self.unreachable_from.set(saturating_i64(peers as u64));
+    }
+
+    pub(crate) fn set_sales_stop(&self, stop: Option<SalesStop>) {
+        self.replaced.set((stop == Some(SalesStop::Replaced)).into());
+        self.lease_expired.set((stop == Some(SalesStop::LeaseExpired)).into());
     }
 
     pub(crate) fn set_absent_nodes(&self, nodes: usize) {

@@ -17,6 +17,7 @@ mod gossip;
 mod handshake;
 mod history;
 mod leader_transfer;
+mod lease;
 mod level;
 mod maintenance;
 mod members;
@@ -106,6 +107,9 @@ pub(crate) struct Node {
     callers: Arc<Callers>,
     /// The data directories that forced takeovers have expelled.
     fence: Arc<Fence>,
+    lease: lease::Lease,
+    /// Whether an event that this node leads is in an on-sale.
+    has_on_sale: AtomicBool,
     /// Measures how far a standby's replicas lag.
     completeness: standby::StandbyProgress,
     /// Held while this node takes a step of a forced takeover.
@@ -227,16 +231,7 @@ impl Cluster {
     /// Returns whether the local map has reached the point at which this node became a member. A new node replays the
     /// root group's log from the start, and so passes through every earlier state, even a single-node cluster.
     pub fn is_member(&self) -> bool {
-        let inner = &self.inner;
-        let root = inner.replicas.get(ROOT_GROUP);
-        root.is_some_and(|root| {
-            let status = root.status();
-            let listed = root.member_incarnation(inner.config.node_id);
-            let is_itself = listed.is_some_and(|incarnation| inner.dir.matches(incarnation));
-            // `members_index` is the log index of the membership. Raft adopts a membership before applying the entries
-            // up to it, so being listed does not yet mean that the map has caught up.
-            is_itself && status.applied >= status.members_index
-        })
+        self.inner.is_member()
     }
 
     /// Returns the reason why this running node is excluded from the cluster, if it is.
@@ -267,7 +262,7 @@ impl Cluster {
 
     /// Returns whether the node has caught up and may serve.
     pub fn ready(&self) -> bool {
-        self.is_caught_up() && !self.is_migrating()
+        self.is_caught_up() && !self.is_migrating() && self.sales_stop().is_none()
     }
 
     /// Returns whether the node has recovered, and has applied everything that was committed when it started.
@@ -290,6 +285,18 @@ impl Cluster {
 }
 
 impl Node {
+    fn is_member(&self) -> bool {
+        let root = self.replicas.get(ROOT_GROUP);
+        root.is_some_and(|root| {
+            let status = root.status();
+            let listed = root.member_incarnation(self.config.node_id);
+            let is_itself = listed.is_some_and(|incarnation| self.dir.matches(incarnation));
+            // `members_index` is the log index of the membership. Raft adopts a membership before applying the entries
+            // up to it, so being listed does not yet mean that the map has caught up.
+            is_itself && status.applied >= status.members_index
+        })
+    }
+
     /// Returns the leader that the local replica follows or, without a replica, the one that gossip reports.
     fn leader(&self, group: GroupId) -> Option<NodeId> {
         match self.replicas.get(group) {

@@ -43,6 +43,8 @@ pub(crate) enum MetadataFile {
     /// A standby's replication progress.
     Complete,
     Clock,
+    /// Not empty once the witness had a fence against this directory.
+    Replaced,
 }
 
 impl MetadataFile {
@@ -57,6 +59,8 @@ impl MetadataFile {
             MetadataFile::Scrubbed => "scrubbed",
             MetadataFile::Complete => "complete",
             MetadataFile::Clock => "clock",
+            // Dropped: the new directory is the replacement.
+            MetadataFile::Replaced => "replaced",
         }
     }
 }

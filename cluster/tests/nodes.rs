@@ -7,6 +7,7 @@ mod failover;
 mod full_disk;
 mod harness;
 mod leader_transfer;
+mod lease;
 mod members;
 mod network;
 mod one_way;

@@ -42,7 +42,7 @@ def site_lost(drill: Drill) -> None:
     drill.until_burns("StandbyBehind", seconds=150)
     drill.ctl("standby", "take-over", "east", "--force", node=3)
     since = json.loads(drill.ctl("standby", "show", "--json", node=3, quiet=True))["complete_until"]
-    if not drill.ctl("standby", "take-over", "east", "--force", "--lose-since", since, node=3):
+    if not drill.ctl("standby", "take-over", "east", "--force", "--primary-is-off", "--lose-since", since, node=3):
         raise LookupError("the standby has not taken over")
     drill.until_over("StandbyBehind")
     drill.until("sum by (group) (onsale_raft_leader)", lambda leaders: leaders == 1)

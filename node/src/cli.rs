@@ -63,6 +63,10 @@ pub enum Command {
     /// Set up this server under a domain, with HTTPS. Needs root and the Debian package.
     #[command(display_order = 0)]
     Setup(onsale_server::commands::setup::Args),
+    /// Let a node without cluster.founders or cluster.join create a new cluster. Not needed on loopback.
+    NewCluster(onsale_server::commands::new_cluster::Args),
+    /// Let a restored node stop the old cluster for good, although that may still be selling.
+    ConfirmReplacement(onsale_server::commands::confirm_replacement::Args),
     /// Print the first operator key of a cluster that did not start in a terminal.
     FirstKey(onsale_server::commands::first_key::Args),
     /// Print a link for choosing a new password, and remove the account's second factor. Run it on the server.
@@ -154,6 +158,8 @@ impl Command {
         match self {
             Command::Serve(args) => onsale_server::commands::serve::run(args),
             Command::Setup(args) => onsale_server::commands::setup::run(args),
+            Command::NewCluster(args) => onsale_server::commands::new_cluster::run(args),
+            Command::ConfirmReplacement(args) => onsale_server::commands::confirm_replacement::run(args),
             Command::FirstKey(args) => onsale_server::commands::first_key::run(args),
             Command::ResetSignIn(args) => onsale_server::commands::setup::reset_sign_in(args),
             Command::Languages(args) => onsale_server::commands::languages::run(args),

@@ -24,6 +24,7 @@ impl Service {
              http_address = '{http_host}:{http}'"
         );
         fs::write(directory.path().join("node.toml"), config).unwrap();
+        stdout_of(Command::new(ONSALE).args(["new-cluster", "data"]).current_dir(&directory)).unwrap();
         let log = fs::File::create(directory.path().join("log")).unwrap();
         let mut serve = Command::new(ONSALE);
         serve.args(["serve", "--config", "node.toml"]).current_dir(&directory);

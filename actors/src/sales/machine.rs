@@ -146,7 +146,14 @@ impl GroupSales {
 
     /// Returns the term in which the group's sales lead, if they do.
     fn sales_term(&self, registry: &Registry) -> Option<Term> {
-        registry.term.filter(|_| self.is_served())
+        registry.term.filter(|_| self.is_served() && !self.sales.is_stopped.load(Ordering::Acquire))
+    }
+
+    pub(super) async fn republish_term(&self) {
+        let registry = self.registry.lock().await;
+        if registry.term.is_some() {
+            self.publish_term(&registry).await;
+        }
     }
 
     async fn publish_term(&self, registry: &Registry) {

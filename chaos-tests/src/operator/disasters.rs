@@ -139,7 +139,7 @@ impl Operator {
         let confirmed_command = |fleet: &mut Fleet| {
             let (Ok(output) | Err(output)) = fleet.ctl(node, &force).map_err(|it| it.to_string());
             let (_, since) = output.rsplit_once("--lose-since ").context(output.clone())?;
-            Ok(format!("{force} --lose-since {since}"))
+            Ok(format!("{force} --primary-is-off --lose-since {since}"))
         };
         let args = self.fleet.retry_until("the takeover states its loss", confirmed_command)?;
         let first = self.spawn_with_crash(node, &args)?;

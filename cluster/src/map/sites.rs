@@ -105,6 +105,10 @@ impl Fencing {
         expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.incarnation))
     }
 
+    pub(crate) fn expelled_dirs(&self) -> crate::witness::DataDirs {
+        self.expelled.iter().map(|dir| (dir.node, dir.incarnation)).collect()
+    }
+
     /// Returns whether a node ID can never be reused, because a new directory would look like the expelled one.
     pub(crate) fn bans_id(&self, node: NodeId) -> bool {
         self.is_expelled(node, 0)

@@ -2,6 +2,7 @@
 //! *absent* after a long silence, so that its replicas move to other nodes.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use onsale_proto::cluster::v1 as pb;
@@ -53,6 +54,11 @@ impl AbsenceTracker {
 }
 
 impl Cluster {
+    /// Records whether an event that this node leads is in an on-sale. Automatic repair waits while any node says so.
+    pub fn report_on_sale(&self, has_on_sale: bool) {
+        self.inner.has_on_sale.store(has_on_sale, Ordering::Relaxed);
+    }
+
     /// Returns the zones, by site and name, whose loss would leave groups without a majority, and these groups.
     pub fn groups_by_critical_zone(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
         let map = self.map();
@@ -80,6 +86,9 @@ impl Node {
             committed: self.leader_commit_indexes(),
             problems: self.problems.lock().ok().and_then(|it| it.clone()),
             usage: self.usage.lock().map(|it| it.clone()).unwrap_or_default(),
+            is_replaced: self.lease.is_replaced(),
+            lease_left_ms: self.lease.left_ms(),
+            has_on_sale: self.has_on_sale.load(Ordering::Relaxed),
         }
     }
 
@@ -138,8 +147,16 @@ impl Node {
         if timeout.is_zero() || silence < timeout || !is_active {
             return false;
         }
-        let Err(reason) = check_repair(map, &self.observe(), node) else {
-            return true;
+        let observed = self.observe();
+        let mut peers = self.gossip.outlooks().into_iter();
+        let has_on_sale = self.has_on_sale.load(Ordering::Relaxed)
+            || peers.any(|(peer, (_, outlook))| outlook.has_on_sale && observed.alive.contains(&peer));
+        let reason = match check_repair(map, &observed, node) {
+            Err(reason) => reason,
+            Ok(()) if has_on_sale => {
+                "copying whole groups would slow an on-sale, so the repair waits for its end".into()
+            }
+            Ok(()) => return true,
         };
         if tracker.logged.get(&node) != Some(&reason) {
             tracing::warn!(node, why = reason, "cannot move the replicas of an unreachable node");

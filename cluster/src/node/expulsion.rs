@@ -33,9 +33,8 @@ impl Node {
             return Err(StartFailure::PredecessorRuns(*node));
         }
         tracing::warn!(
-            "no node of the cluster from before the restore responds. Each one is stopped when it is \
-             reached, but an unreachable one can sell the same seats: keep them switched \
-             off until their data directories are empty"
+            "no node of the cluster from before the restore responds. One that reaches neither this cluster nor the \
+             backup can sell the same seats: keep them switched off until their data directories are empty"
         );
         let written = self.snapshots.write_metadata(UNCHECKED_FILE, String::new());
         written.await.map_err(StartFailure::Snapshots)

@@ -167,6 +167,8 @@ async fn start_inner<R: AsyncRuntime>(
         return Err(StartFailure::Expelled);
     }
     let standby_progress = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
+    let lease = super::lease::Lease::open(&config, &snapshots, metrics.clone()).await;
+    let lease = lease.map_err(StartFailure::Snapshots)?;
     if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
         tracing::info!(node, "the data directory was empty: this node starts without events or orders");
@@ -193,6 +195,7 @@ async fn start_inner<R: AsyncRuntime>(
         components: components.clone(),
         dir,
         is_verified: is_verified.clone(),
+        permit: lease.permit.clone(),
         log: log.clone(),
         snapshots: snapshots.clone(),
         peers: peers.clone(),
@@ -232,6 +235,8 @@ async fn start_inner<R: AsyncRuntime>(
         misaddressed: Arc::default(),
         callers: Arc::default(),
         fence: Arc::new(fence),
+        lease,
+        has_on_sale: AtomicBool::new(false),
         completeness: standby_progress,
         takeover_step_lock: tokio::sync::Mutex::default(),
         coordinator_lock: tokio::sync::Mutex::default(),
@@ -337,6 +342,10 @@ impl Node {
         self.track_task(self.components.spawn(self.clone().maintenance_loop()));
         self.track_task(self.components.spawn(self.clone().scrub_loop()));
         self.track_task(self.components.spawn(self.clone().upload_loop()));
+        if self.config.awaits_witness {
+            self.track_task(self.components.spawn(self.clone().permit_loop()));
+            self.track_task(self.components.spawn(self.clone().witness_loop()));
+        }
     }
 
     async fn stop(self: Arc<Self>) {

@@ -1,15 +1,16 @@
 //! Coordinates a takeover, which makes a standby site the active one.
 //!
 //! A planned takeover is one change to the map, which the groups follow through ordinary membership changes. A forced
-//! takeover has four steps: probe the lost site, fence it off on every node, force a new membership onto each group's
-//! best replica, and change the map. Its only state is the fence, so after an interruption it repeats all steps in a
-//! later term.
+//! takeover has five steps: probe the lost site, fence it off in the witness and on every node, wait until its lease has
+//! ended, force a new membership onto each group's best replica, and change the map. Its only state is the fence, so
+//! after an interruption it repeats all steps in a later term.
 //!
 //! The *fence* is a durable list of expelled data directories, whose calls a node refuses. Each is identified by its
 //! node and its incarnation ID. The map stores the fence of the last finished takeover.
 
 mod endangered_sales;
 mod recovery;
+mod renewals;
 mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -44,6 +45,8 @@ pub struct AcceptedLoss {
     pub since_ms: u64,
     /// These sales may also lose earlier orders.
     pub sales: BTreeSet<u64>,
+    /// The lost nodes are switched off, so the takeover needs no witness and does not wait for their lease.
+    pub is_primary_off: bool,
 }
 
 /// A forced takeover whose groups have leaders again. `Cluster::finish_takeover` completes it.
@@ -174,6 +177,7 @@ impl Node {
         }
 
         // Fence the lost nodes off, in a term above any that they can have reached.
+        self.end_renewals(map, &members, &fencing, loss.is_primary_off).await?;
         let highest = survey::highest_term(&reports).max(map.fencing.term);
         fencing.term = next_term(highest, rank, nodes.len());
         let fence = |_| Some(Step::Fence(fencing.to_proto()));
@@ -182,6 +186,10 @@ impl Node {
         // Entries may have arrived until the fence was up.
         let is_fenced = true;
         survey.check_sales(loss, is_fenced).map_err(interrupted)?;
+        if !loss.is_primary_off {
+            tracing::warn!("waiting until the lost site's lease has ended");
+            sleep(self.config.fence_delay()).await;
+        }
         // The node with each group's best replica appends the new membership to its log.
         let force = |node| {
             let best = survey.copies.iter().filter(|(_, copy)| copy.node == node);

@@ -19,6 +19,7 @@ use crate::bugs::{Bug, planted};
 use crate::group::{Leadership, ProposalOutcome, ProposeReply};
 use crate::log::Log;
 use crate::metrics::GroupMetrics;
+use crate::permit::Permit;
 use crate::responder::Callback;
 use crate::types::{CommittedLeaderId, GroupId, NodeId, Payload, ROOT_GROUP, Term, Types};
 
@@ -29,6 +30,7 @@ pub(super) struct Batcher<R: AsyncRuntime> {
     pub(super) group: GroupId,
     pub(super) node: NodeId,
     pub(super) log: Log,
+    pub(super) permit: Arc<Permit>,
     pub(super) raft: openraft::Raft<Types<R>, Adapter>,
     pub(super) outstanding: Arc<PendingProposals>,
     pub(super) leadership: watch::Receiver<Leadership>,
@@ -56,6 +58,7 @@ impl<R: AsyncRuntime> Batcher<R> {
             // What was gathered stays in `waiting` when the time is up.
             timeout(SMALL_WAIT, gathering).await.ok();
             self.refuse_stale(&mut waiting);
+            self.refuse_without_permit(&mut waiting);
             self.refuse_if_disk_full(&mut waiting);
             self.refuse_too_large(&mut waiting);
             if !waiting.is_empty() {
@@ -110,6 +113,16 @@ impl<R: AsyncRuntime> Batcher<R> {
         *waiting = current;
         for proposal in stale {
             (proposal.reply)(outcome);
+        }
+    }
+
+    /// Refuses sale proposals while another history may be the one that sells. To callers, this node is then no leader.
+    fn refuse_without_permit(&self, waiting: &mut VecDeque<Proposal>) {
+        if self.group == ROOT_GROUP || self.permit.is_valid() {
+            return;
+        }
+        for proposal in waiting.drain(..) {
+            (proposal.reply)(ProposalOutcome::NotLeader { leader: None });
         }
     }
 

@@ -58,6 +58,7 @@ pub(crate) struct ReplicaContext {
     pub(crate) dir: DataDir,
     /// Set once no other process is found to use this node's identity.
     pub(crate) is_verified: Arc<AtomicBool>,
+    pub(crate) permit: Arc<crate::permit::Permit>,
     pub(crate) log: Log,
     pub(crate) snapshots: SnapshotStore,
     pub(crate) peers: Arc<Peers>,
@@ -131,6 +132,7 @@ pub(crate) async fn start<R: AsyncRuntime>(
     let batcher = Batcher {
         group,
         node,
+        permit: context.permit.clone(),
         log: context.log.clone(),
         raft: raft.clone(),
         outstanding: outstanding.clone(),

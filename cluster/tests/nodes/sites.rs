@@ -21,6 +21,10 @@ fn two_sites(config: &mut Config) {
     config.site = if config.node_id == 1 { "west" } else { "east" }.into();
 }
 
+fn any_loss() -> AcceptedLoss {
+    AcceptedLoss { is_primary_off: true, ..AcceptedLoss::default() }
+}
+
 fn with_standbys(standbys: &[u64]) -> Harness {
     let mut test = Harness::new(1, two_sites);
     let first = test.node(1).cluster.clone();
@@ -45,7 +49,7 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     let mut test = with_standbys(&[2, 3, 4]);
     let (node_2, no_dead_nodes) = (test.node(2).cluster.clone(), BTreeSet::new());
     let refusal = |test: &Harness, since_ms, without: &BTreeSet<u64>| {
-        let loss = AcceptedLoss { since_ms, ..AcceptedLoss::default() };
+        let loss = AcceptedLoss { since_ms, ..any_loss() };
         let result = test.run_on(2, node_2.force_takeover("east", &loss, without));
         result.err().unwrap().to_string()
     };
@@ -69,7 +73,7 @@ fn forced_takeover_uses_the_best_copy_can_be_resumed_and_halts_the_old_site() {
     test.start_on(4, disks.0, disks.1);
 
     // The coordinator dies before the last step, and another node repeats the takeover.
-    let any_loss = AcceptedLoss::default();
+    let any_loss = any_loss();
     test.wait_until("the groups are taken over", |test| {
         let attempt = node_2.force_takeover("east", &any_loss, &no_dead_nodes);
         test.run_on(2, attempt).is_ok()
@@ -124,7 +128,7 @@ fn missing_sale_blocks_a_forced_takeover_until_its_loss_is_accepted() {
         test.run_on(2, east.site_progress(Some("east"))).endangered_sales(0) == Ok(vec![7, 8])
     });
     let force = |sales: &[u64]| {
-        let loss = AcceptedLoss { since_ms: 0, sales: sales.iter().copied().collect() };
+        let loss = AcceptedLoss { sales: sales.iter().copied().collect(), ..any_loss() };
         test.run_on(2, east.force_takeover("east", &loss, &BTreeSet::new()))
     };
     // The refusal lists the missing sales whose loss was not accepted.
@@ -159,7 +163,7 @@ fn forced_takeover_works_if_some_nodes_lack_a_group() {
     for id in [1, 3, 4] {
         test.kill(id);
     }
-    let (any_loss, dead_nodes) = (AcceptedLoss::default(), BTreeSet::from([3, 4]));
+    let (any_loss, dead_nodes) = (any_loss(), BTreeSet::from([3, 4]));
     test.wait_until("the takeover is finished", |test| {
         match test.run_on(2, east.force_takeover("east", &any_loss, &dead_nodes)) {
             Ok(Some(takeover)) => test.run_on(2, east.finish_takeover(&takeover)).is_ok(),
@@ -174,12 +178,17 @@ fn forced_takeover_works_if_some_nodes_lack_a_group() {
 }
 
 #[test]
-fn isolated_root_leader_is_the_only_node_marked_absent() {
-    let test = Harness::new(4, |config| config.repair_after_ms = 2_000);
+fn isolated_root_leader_is_the_only_node_marked_absent_after_an_on_sale() {
+    let test = Harness::new(4, |config| config.repair_after_ms = 1_500);
     test.commit(1, 1);
     let isolated = test.leader(0);
     let other = test.node(isolated % 4 + 1).cluster.clone();
+    // A node that leads an on-sale holds the repair up, whichever node leads the root group.
+    other.report_on_sale(true);
     test.net.isolate(&address(isolated));
+    std::thread::sleep(std::time::Duration::from_secs(4));
+    assert_eq!(other.map().absent().count(), 0);
+    other.report_on_sale(false);
     test.wait_until("its replicas and vote have moved", |_| {
         let mut root = other.status().into_iter().take(1);
         other.map().groups_on(isolated).next().is_none() && root.all(|root| !root.voters.contains(&isolated))

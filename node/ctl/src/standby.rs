@@ -45,6 +45,10 @@ pub enum Verb {
         /// Exclude a standby node that is permanently lost. Can be repeated.
         #[arg(long, requires = "force", value_name = "NODE")]
         without: Vec<u64>,
+        /// Confirm that the primary site is switched off. Required unless both sites use one backup store. The takeover
+        /// then does not wait for that site's lease to end.
+        #[arg(long, requires = "force")]
+        primary_is_off: bool,
     },
 }
 
@@ -94,8 +98,8 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                  repeat the command with --lose-since {since}"
             )
         }
-        Verb::TakeOver { site, lose_since, lose_event, without, force: _ } => {
-            take_over(client, &TakeOver { site, lose_since, lose_events: lose_event, without })
+        Verb::TakeOver { site, lose_since, lose_event, without, primary_is_off, force: _ } => {
+            take_over(client, &TakeOver { site, lose_since, lose_events: lose_event, without, primary_is_off })
         }
     }
 }

@@ -106,7 +106,7 @@ pub struct ClusterConfig {
     pub sale_groups: u32,
     /// The number of replicas of each group, capped at the number of nodes.
     pub replicas: u32,
-    /// If a node is unreachable for this long, its replicas and its vote move to other nodes. 0 disables this.
+    /// If a node is unreachable for this long, its replicas and its vote move outside on-sales. 0 disables this.
     pub repair_after_s: u32,
     /// A secret that all nodes share. Peers without it are rejected.
     pub secret: String,
@@ -129,7 +129,7 @@ impl Default for ClusterConfig {
             join: String::new(),
             sale_groups: 8,
             replicas: 3,
-            repair_after_s: 0,
+            repair_after_s: 600,
             secret: String::new(),
         }
     }

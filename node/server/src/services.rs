@@ -13,9 +13,9 @@ use onsale_actors::{SaleMachines, Sales};
 use onsale_auth::Authenticator;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
-use onsale_cluster::Cluster;
 use onsale_cluster::components::{Components, InboundConnection};
 use onsale_cluster::machine::Machines;
+use onsale_cluster::{Cluster, SalesStop};
 use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
 use onsale_engine::forward::HttpForwarder;
@@ -155,6 +155,7 @@ impl Engine {
         )
         .await?;
         router.set_cluster(cluster.clone());
+        tokio::spawn(follow_sales_stop(Arc::downgrade(&sales), cluster.watch_sales_stop()));
         onsale_engine::sellers::enforce(&router);
         router.set_clock(Arc::clone(&clock));
         // Start the background tasks that need the cluster.
@@ -242,6 +243,18 @@ fn peer_components(components: &Components, tls: Option<&Arc<Tls>>) -> Component
             None => net,
         },
         ..components.clone()
+    }
+}
+
+/// Stops the sales' timers and leader tasks while the node must not sell, so that it sends no money and no message.
+async fn follow_sales_stop(sales: Weak<Sales>, mut stops: watch::Receiver<Option<SalesStop>>) {
+    while let Some(sales) = sales.upgrade() {
+        let is_stopped = stops.borrow_and_update().is_some();
+        sales.set_stopped(is_stopped).await;
+        drop(sales);
+        if stops.changed().await.is_err() {
+            return;
+        }
     }
 }
 

@@ -1,6 +1,7 @@
 //! Starts all parts of a node from its configuration, runs them until a signal or a fatal error, and stops them in
 //! order.
 
+mod fence;
 mod settings;
 
 use std::sync::{Arc, OnceLock};
@@ -36,6 +37,7 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use self::settings::{admin_settings, engine_settings, founders, problem_settings};
+use crate::commands::new_cluster;
 use crate::config::{Config, TlsConfig};
 use crate::joining;
 use crate::services::Engine;
@@ -149,6 +151,7 @@ struct Running {
 impl Running {
     async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
         // Open the data directory, and start the engine: the sales, the cluster and the partner API.
+        new_cluster::check(&config)?;
         let dir = config.node.data_dir.display();
         let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
@@ -167,6 +170,7 @@ impl Running {
         settings.tls.clone_from(&tls);
         settings.issuers = issuers;
         settings.cluster.migrates = migration.as_ref().is_some_and(|it| !it.is_finished());
+        let master_file = Arc::clone(&settings.master);
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
         let started = restrict_copies();
@@ -185,6 +189,9 @@ impl Running {
             going_down: close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
+        new_cluster::forget_request(&config.node.data_dir);
+        fence::replace_predecessor(&config, &cluster, Arc::clone(&components.halt)).await?;
+        fence::name_witness(&config, &cluster, store.as_ref(), &master_file);
         started.get_or_init(|| cluster.clone());
 
         // From here on, use the cluster's clock. Start tracing and backups.
@@ -253,6 +260,7 @@ impl Running {
         admin.start_customers();
         admin.manage_backup(&shipping);
         tokio::spawn(Arc::clone(&admin).run_audit_checkpoints(Arc::clone(&shipping)));
+        tokio::spawn(Arc::clone(&admin).report_on_sales());
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         admin.start_migration(migration);

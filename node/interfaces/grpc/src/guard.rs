@@ -39,6 +39,9 @@ fn admit<B>(
     if let Some(notice) = router.cluster().and_then(|it| it.migration_notice()) {
         return Err(status::migrating(&notice));
     }
+    if let Some(stop) = router.cluster().and_then(|it| it.sales_stop()) {
+        return Err(status::stopped(stop));
+    }
     let caller = match request.headers().get(http::header::AUTHORIZATION) {
         Some(header) => auth.partner_cached(header.as_bytes(), last_verified),
         None => identify(auth, request),

@@ -155,6 +155,11 @@ pub(crate) fn migrating(notice: &str) -> Status {
     status(Code::Unavailable, reason, notice, Some(DELAY))
 }
 
+/// Reports that another cluster may have replaced this node's. The caller tries its other addresses.
+pub(crate) fn stopped(stop: onsale_cluster::SalesStop) -> Status {
+    status(Code::Unavailable, failure_name(FailureReason::NoLeader), &stop.to_string(), Some(DELAY))
+}
+
 /// Reports that this node cannot keep a stream up to date.
 pub(crate) fn stale() -> Status {
     status(

@@ -60,6 +60,8 @@ pub struct Call {
     pub(crate) body: Bytes,
     /// The key is generated if the caller sends none. A forwarded request keeps it.
     pub(crate) key: IdempotencyKey,
+    /// How long the work may take.
+    pub(crate) timeout: Duration,
 }
 
 /// The result of work on this node, or the response of the node to which the request was forwarded.
@@ -126,7 +128,7 @@ impl Call {
             None => app.make_key(),
             Some(text) => parse_key(text)?,
         };
-        Ok(Call { app, request: request.clone(), body: Bytes::new(), key })
+        Ok(Call { app, request: request.clone(), body: Bytes::new(), key, timeout: CALL_TIMEOUT })
     }
 
     pub(crate) fn policy(&self) -> Result<Policy, Problem> {
@@ -415,7 +417,7 @@ impl Call {
             result
         });
         let abort = task.abort_handle();
-        let outcome = actix_web::rt::time::timeout(CALL_TIMEOUT, task).await;
+        let outcome = actix_web::rt::time::timeout(self.timeout, task).await;
         // A write that timed out or panicked may still take effect.
         if !matches!(outcome, Ok(Ok(_)))
             && self.is_write()

@@ -1,5 +1,7 @@
 //! Handlers for the standby site, failover to it, and recovery from a lost majority.
 
+use std::time::Duration;
+
 use onsale_api::requests::{Recover, TakeOver};
 use onsale_api::responses::{Standby, TakenOver};
 use onsale_auth::role::Right::*;
@@ -9,6 +11,9 @@ use serde::Deserialize;
 use crate::call::{Call, Response};
 use crate::policy::needs;
 use crate::route_table::RouteTable;
+
+/// A forced takeover waits for the lost site's lease to end.
+const TAKEOVER_TIMEOUT: Duration = Duration::from_secs(120);
 
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
@@ -46,7 +51,8 @@ async fn show(call: Call) -> Response {
 }
 
 /// Makes the standby site active. This is idempotent.
-async fn take_over(call: Call) -> Response {
+async fn take_over(mut call: Call) -> Response {
+    call.timeout = TAKEOVER_TIMEOUT;
     let request: TakeOver = call.json()?;
     // Accepting a loss of data makes this a forced takeover instead of a planned one.
     let loss = request.loss()?;

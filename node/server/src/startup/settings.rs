@@ -135,6 +135,8 @@ fn cluster_config(config: &Config, seed: u64) -> onsale_cluster::Config {
         is_always_busy: false,
         // The caller sets it after reading the data directory.
         migrates: false,
+        awaits_witness: true,
+        lease_ms: onsale_cluster::Config::default().lease_ms,
         keep_entries: raft.keep_entries,
         purge_delay_ms: config.backup.purge_delay_ms(),
         snapshot_after_bytes: raft.snapshot_after_mib << 20,

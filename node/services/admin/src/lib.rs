@@ -254,7 +254,7 @@ impl Admin {
                 && cluster.ready()
                 && cluster.has_copied_uploads()
                 && !self.awaits_clock(),
-            stranger: cluster.exclusion().map(|reason| reason.to_string()),
+            stranger: (cluster.exclusion().map(|it| it.to_string())).or(cluster.sales_stop().map(|it| it.to_string())),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),
         }

@@ -8,6 +8,7 @@ mod feature_flags;
 mod invitations;
 mod master_key;
 mod nodes;
+mod on_sales;
 mod organisers;
 mod privacy;
 pub mod problems;

@@ -20,7 +20,7 @@ pub struct PlatformProblems {
 
 #[derive(Serialize, Deserialize, JsonSchema)]
 pub struct PlatformProblem {
-    /// disk_full, master_key, node_down, clock_provisional, clock_wrong, certificate_failing,
+    /// fenced, lease_expired, disk_full, master_key, node_down, clock_provisional, clock_wrong, certificate_failing,
     /// shop_cannot_sell, test_account, payments_failing,
     /// payments_unconfirmed, payment_webhooks, refunds_failing, money_unmatched,
     /// email_failing, sign_in_off,

@@ -11,6 +11,7 @@
 //! checkpoints/SIZE                an audit checkpoint as plain text; never encrypted, replaced or deleted
 //! keys/ID                         the retired keys, under the one that is derived from the master key with this ID
 //! encrypted                       empty: a backup that began plain has no plain data any more
+//! fences/NUMBER                   which data directories were replaced, as JSON; never encrypted, replaced or deleted
 //! probes/ID                       written and deleted by a test of the store
 //! diverged                        why nothing more is written here: the cluster went back to older data
 //! group-G/log-FIRST-LAST-AS_OF    a BackupChunk; a merged one contains others for a while
@@ -41,6 +42,7 @@ pub(crate) const CHECKPOINTS: &str = "checkpoints";
 pub(crate) const KEYS: &str = "keys";
 pub(crate) const ENCRYPTED: &str = "encrypted";
 pub(crate) const PROBES: &str = "probes";
+pub(crate) const FENCES: &str = "fences";
 
 const MAGIC: &[u8; 8] = b"ONSALEB1";
 const HEADER_BYTES: usize = 16;

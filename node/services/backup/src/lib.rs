@@ -14,6 +14,7 @@
 //!                       ├─ organisers      adds the organiser actors that the restore point or the map lacks
 //!                       ├─ later_orders    prepares for `reapply`, which merges later orders into an event
 //!                       └─ target          the new data directory
+//! fence ────── predecessor   stops a cluster that was replaced; what a restored node does at its first start
 //! in_place                a restore on the nodes of the backed-up cluster
 //! reader ───── history, entries, read_ahead   a group's restore points and its log
 //! base, scratch           a snapshot in parts; the files that keep a replay's states out of memory
@@ -34,6 +35,7 @@ mod directory;
 pub mod drill;
 pub mod encrypted;
 mod entries;
+pub mod fence;
 pub mod gap;
 mod history;
 pub mod in_place;

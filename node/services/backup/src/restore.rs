@@ -16,6 +16,7 @@ use onsale_proto::log::v1::{Recovery, RecoveryKind, RecoveryStep};
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;
 use crate::encrypted::EncryptedSamples;
+use crate::fence::predecessor::Predecessor;
 use crate::gap::{self, GAP_FILE};
 use crate::scratch::Scratch;
 use crate::target::Target;
@@ -78,7 +79,10 @@ pub async fn restore_in_detail(backup: &Backup, options: &Options, dir: &Path) -
     restore_into(backup, options, Target::begin(dir)?).await
 }
 
-pub(crate) async fn restore_into(backup: &Backup, options: &Options, target: Target) -> anyhow::Result<Outcome> {
+pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target: Target) -> anyhow::Result<Outcome> {
+    if options.fences {
+        target.predecessor = Some(Predecessor::observe(&backup.store, target.is_in_place)?);
+    }
     let dir = target.dir.clone();
     let mut backup = backup.clone();
     backup.scratch = Scratch(Some(dir.clone()));

@@ -77,6 +77,7 @@ impl BackupService {
     pub fn ship_to(&self, store: Store, keep_days: Option<u32>) -> anyhow::Result<()> {
         let config = BackupConfig { keep_days: keep_days.unwrap_or(self.config.keep_days), ..self.config.clone() };
         let shipping = Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
+        self.cluster.set_witness(Some(crate::fence::witness(store.clone())));
         *lock(&self.state) = State::Running(store, Arc::new(shipping));
         Ok(())
     }
@@ -91,6 +92,7 @@ impl BackupService {
     pub async fn stop(&self) {
         self.finish(SWITCH_TIMEOUT).await;
         *lock(&self.state) = State::Off;
+        self.cluster.set_witness(None);
         self.metrics.lag.set(0.0);
         self.metrics.drill_age.set(0.0);
         self.metrics.retention_failing.set(0);

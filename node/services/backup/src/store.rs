@@ -6,6 +6,7 @@ mod cipher;
 mod directory;
 mod encryption;
 mod guarded;
+mod plain;
 
 use std::fmt;
 use std::sync::Arc;
@@ -47,6 +48,10 @@ trait Backend: Send + Sync {
     fn has_top_level_objects(&self) -> anyhow::Result<bool>;
     /// Returns the backend whose objects are those below a directory of this one.
     fn nested(&self, dir: &str) -> Arc<dyn Backend>;
+    /// Returns the endpoint, region and credentials that the backend was opened with.
+    fn connection(&self) -> BackupConfig {
+        BackupConfig::default()
+    }
     /// Succeeds even if the object does not exist.
     fn delete(&self, name: &str) -> anyhow::Result<()>;
 }

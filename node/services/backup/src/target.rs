@@ -14,6 +14,7 @@ use onsale_cluster::restore::{Contents, write_data_dir};
 use onsale_cluster::types::NodeId;
 
 use crate::Store;
+use crate::fence::predecessor::{PREDECESSOR_FILE, Predecessor};
 use crate::gap::GAP_FILE;
 
 /// The marker directory. The data is built inside it, and moved up when it is complete.
@@ -42,6 +43,7 @@ pub const DATA_FILES: &[&str] = &[
     onsale_cluster::uploads::DIRECTORY,
     GAP_FILE,
     REJOINING,
+    PREDECESSOR_FILE,
     // Rebuilt from the restored state.
     "index",
     "resting",
@@ -61,6 +63,8 @@ pub struct Target {
     pub dir: PathBuf,
     /// Whether it may hold old data, which is set aside.
     pub is_in_place: bool,
+    /// The cluster that the first start fences off.
+    pub(crate) predecessor: Option<Predecessor>,
     /// Keeps the node from running on the old data.
     _lock: Option<DirectoryDisk>,
 }
@@ -95,7 +99,7 @@ impl Target {
         }
         // Fails if another restore has just begun here.
         builder.recursive(false).create(dir.join(UNFINISHED)).with_context(context)?;
-        Ok(Target { dir: dir.to_owned(), is_in_place: false, _lock: None })
+        Ok(Target { dir: dir.to_owned(), is_in_place: false, predecessor: None, _lock: None })
     }
 
     /// Begins in the directory of a stopped node.
@@ -111,7 +115,7 @@ impl Target {
         let mut builder = fs::DirBuilder::new();
         builder.mode(0o700).recursive(true);
         builder.create(unfinished).with_context(context)?;
-        Ok(Target { dir: dir.to_owned(), is_in_place: true, _lock: lock })
+        Ok(Target { dir: dir.to_owned(), is_in_place: true, predecessor: None, _lock: lock })
     }
 
     /// Moves the node's old data into a new subdirectory, and returns that.
@@ -157,8 +161,11 @@ impl Target {
         let old_dir = self.set_aside()?;
         let mut options = fs::OpenOptions::new();
         options.write(true).create_new(true).mode(0o600);
-        for (name, bytes) in [(GAP_FILE, serde_json::to_vec_pretty(gap)?), (REJOINING, serde_json::to_vec(rejoining)?)]
-        {
+        let mut files = vec![(GAP_FILE, serde_json::to_vec_pretty(gap)?), (REJOINING, serde_json::to_vec(rejoining)?)];
+        if let Some(predecessor) = &self.predecessor {
+            files.push((PREDECESSOR_FILE, serde_json::to_vec(predecessor)?));
+        }
+        for (name, bytes) in files {
             let mut file = options.open(dir.join(name))?;
             file.write_all(&bytes)?;
             file.sync_all()?;
@@ -192,6 +199,7 @@ fn chown_to_owner(dir: &Path) -> io::Result<()> {
         return Ok(());
     };
     let mut paths = vec![dir.to_owned(), dir.join(GAP_FILE), dir.join(REJOINING)];
+    paths.extend(Some(dir.join(PREDECESSOR_FILE)).filter(|path| path.exists()));
     for part in PARTS.map(|part| dir.join(UNFINISHED).join(part)) {
         for item in fs::read_dir(&part)? {
             paths.push(item?.path());

@@ -1,6 +1,6 @@
 //! A partner's feed across restores.
 
-use super::{SpareNode, backup_config, open_event, until_backed_up};
+use super::{SpareNode, assert_err, backup_config, onsale, open_event, path_str, until_backed_up};
 use crate::admin::account::Reader;
 use crate::support::nodes::start;
 

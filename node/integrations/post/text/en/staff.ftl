@@ -120,6 +120,12 @@ email-problem_event_clock_ahead-title = An event's time is ahead
 email-problem_event_clock_ahead-cause = A wrong clock has moved the time of these events ahead: { $subjects }. Their sales open and close too early.
 email-problem_event_clock_ahead-remedy = Restore the backup to a point before the clock was wrong. A small difference ends by itself, by about 14 minutes a day.
 
+email-problem_fenced-title = Another server has replaced this one
+email-problem_fenced-cause = The backup says that a restore or a takeover has replaced { $nodes }. Sales and check-in have stopped there for good, so that no seat is sold twice.
+email-problem_fenced-remedy = Send buyers, partners and doors to the new server. Keep this server's data until you are sure that the new one has every order.
+email-problem_lease_expired-title = Sales are waiting for the backup or the standby site
+email-problem_lease_expired-cause = Neither the backup store nor the standby site can be reached from { $nodes }. The standby site may have taken over, so sales and check-in have stopped.
+email-problem_lease_expired-remedy = Restore the connection to either of them. Sales then continue by themselves, unless the standby site has taken over.
 email-problem_clock_wrong-title = A clock is wrong
 email-problem_clock_wrong-cause = The clock on { $nodes } disagrees with the rest of the cluster. Sales continue with the cluster's time.
 email-problem_clock_wrong-remedy = Correct that server's clock, and turn on time synchronisation (NTP). No restart is needed.

@@ -118,6 +118,12 @@ email-problem_event_clock_ahead-title = 活动的时间超前
 email-problem_event_clock_ahead-cause = 错误的时钟使以下活动的时间超前：{ $subjects }。这些活动会提前开售和停售。
 email-problem_event_clock_ahead-remedy = 请将备份恢复到时钟出错之前的时间点。较小的偏差会自行消失，每天约缩小 14 分钟。
 
+email-problem_fenced-title = 此服务器已被另一台取代
+email-problem_fenced-cause = 备份显示 { $nodes } 已被恢复或接管后的集群取代。为避免座位重复售出，其销售和检票已永久停止。
+email-problem_fenced-remedy = 请将购票者、合作方和检票设备转到新服务器。在确认新服务器拥有全部订单之前，请保留此服务器的数据。
+email-problem_lease_expired-title = 销售正在等待备份存储或备用站点
+email-problem_lease_expired-cause = { $nodes } 无法连接备份存储，也无法连接备用站点。备用站点可能已经接管，因此销售和检票已停止。
+email-problem_lease_expired-remedy = 请恢复与其中任意一方的连接。只要备用站点尚未接管，销售就会自动继续。
 email-problem_clock_wrong-title = 时钟不准
 email-problem_clock_wrong-cause = { $nodes } 的时钟与集群中的其他节点不一致。销售按集群时间继续进行。
 email-problem_clock_wrong-remedy = 请校正该服务器的时钟并开启时间同步（NTP），无需重启。

@@ -47,6 +47,8 @@ macro_rules! kinds {
 
 // The columns are the constant, the name, and whether it is urgent. Causes come before their effects.
 kinds! {
+    FENCED "fenced" true,
+    LEASE_EXPIRED "lease_expired" true,
     DISK_FULL "disk_full" true,
     MASTER_KEY "master_key" true,
     NODE_DOWN "node_down" true,

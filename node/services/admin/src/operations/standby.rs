@@ -49,7 +49,7 @@ impl Admin {
                        can never return with their data. If they are gone for good, pass --accept-data-loss";
             return Err(Problem::bad_request(reason).into());
         }
-        let loss = AcceptedLoss { since_ms: 0, sales: request.lose_events.into_iter().collect() };
+        let loss = AcceptedLoss { since_ms: 0, sales: request.lose_events.into_iter().collect(), is_primary_off: true };
         let lost = request.lost_nodes.into_iter().collect();
         self.finish_takeover(self.parts.cluster.recover(&lost, &loss).await).await
     }

@@ -99,22 +99,29 @@ pub struct TakeOver {
     /// Failed nodes of the standby site that a forced takeover also leaves out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<u64>,
+    /// Confirms that the primary site is switched off. A forced takeover needs this unless it reaches that site's backup
+    /// store, and then does not wait for its lease.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub primary_is_off: bool,
 }
 
 impl TakeOver {
     /// Returns the data loss that the operator accepts, or `None` for a planned takeover.
     pub fn loss(&self) -> Result<Option<AcceptedLoss>, Problem> {
         let Some(text) = &self.lose_since else {
-            if self.without.is_empty() && self.lose_events.is_empty() {
+            if self.without.is_empty() && self.lose_events.is_empty() && !self.primary_is_off {
                 return Ok(None);
             }
-            return Err(Problem::bad_request("without and lose_events: can only be used with lose_since"));
+            return Err(Problem::bad_request(
+                "without, lose_events and primary_is_off: can only be used with lose_since",
+            ));
         };
         let since_ms = timestamp::parse(text).and_then(|ms| u64::try_from(ms).ok());
         let invalid = || Problem::bad_request("lose_since: must be a timestamp, such as 2026-09-01T19:30:00Z");
         Ok(Some(AcceptedLoss {
             since_ms: since_ms.ok_or_else(invalid)?,
             sales: self.lose_events.iter().copied().collect(),
+            is_primary_off: self.primary_is_off,
         }))
     }
 }

@@ -49,6 +49,7 @@ pub(super) struct Bucket {
     /// Whether the store has taken a write only with that header.
     needs_checksum: Arc<AtomicBool>,
     prefix: Path,
+    connection: Arc<BackupConfig>,
 }
 
 impl Bucket {
@@ -124,6 +125,7 @@ impl Bucket {
             checksum_client: Arc::new(builder.with_checksum_algorithm(Checksum::SHA256).build()?),
             needs_checksum: Arc::default(),
             prefix: Path::parse(prefix)?,
+            connection: Arc::new(config.clone()),
         })
     }
 
@@ -288,6 +290,10 @@ impl Backend for Bucket {
         let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
         // A provider's console shows an empty directory by creating an object with the directory's own name.
         Ok(listing.objects.iter().any(|it| it.location != self.prefix))
+    }
+
+    fn connection(&self) -> BackupConfig {
+        BackupConfig { key_file: Default::default(), ..BackupConfig::clone(&self.connection) }
     }
 
     fn nested(&self, dir: &str) -> Arc<dyn Backend> {

@@ -28,8 +28,9 @@ impl Admin {
         let (admin, service) = (Arc::clone(self), Arc::clone(service));
         tokio::spawn(async move {
             while !*admin.parts.leaving.borrow() {
-                // A node that is catching up may see a destination that was replaced long ago.
-                if admin.parts.cluster.ready() {
+                // A node that is catching up may see a destination that was replaced long ago. One without a lease
+                // may need the destination to get one.
+                if admin.parts.cluster.is_caught_up() && !admin.parts.cluster.is_migrating() {
                     admin.follow_backup(&service).await;
                 }
                 tokio::time::sleep(POLL_INTERVAL).await;

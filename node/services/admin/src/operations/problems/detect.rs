@@ -163,6 +163,8 @@ fn from_gauges(gauge: impl Fn(&str) -> Option<f64>) -> Vec<Kind> {
     let is_low = space.is_some_and(|(free, size)| free < FREE_BYTES_MIN.min(size * FREE_SHARE_MIN));
     #[rustfmt::skip] // A table.
     let conditions = [
+        (Kind::FENCED, exceeds("onsale_cluster_fenced", 0.0)),
+        (Kind::LEASE_EXPIRED, exceeds("onsale_cluster_lease_expired", 0.0)),
         (Kind::DISK_FULL, exceeds("onsale_log_disk_full", 0.0)),
         (Kind::MASTER_KEY, exceeds("onsale_master_key_mismatch", 0.0)),
         (Kind::CLOCK_WRONG, exceeds("onsale_clock_disagrees", 0.0)),
