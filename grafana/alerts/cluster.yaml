@@ -21,6 +21,21 @@ groups:
         annotations:
           summary: "Group {{ $labels.group }} has no leader, so its sales have stopped"
           runbook_url: "{{ $externalURL }}/user/group-without-leader.md"
+      - alert: NodeFenced
+        expr: max by (instance) (onsale_cluster_fenced) > 0
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} has stopped selling, because another cluster has replaced it"
+          runbook_url: "{{ $externalURL }}/user/node-fenced.md"
+      - alert: LeaseExpired
+        expr: max by (instance) (onsale_cluster_lease_expired) > 0
+        for: 15s
+        labels:
+          severity: page
+        annotations:
+          summary: "{{ $labels.instance }} has stopped selling: it reaches neither the backup store nor the standbys"
+          runbook_url: "{{ $externalURL }}/user/node-fenced.md"
       - alert: LeadershipRestless
         expr: sum by (group) (increase(onsale_raft_elections_won_total[10m])) > 4
         labels:

@@ -251,6 +251,42 @@ tests:
             exp_annotations:
               summary: "n1 cannot reach peers that are up"
               runbook_url: /user/peer-silent.md
+  - name: "NodeFenced: once a node has found the fence"
+    interval: 15s
+    input_series:
+      - series: 'onsale_cluster_fenced{instance="n1",job="onsale"}'
+        values: '0x4 1x8'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: NodeFenced
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: NodeFenced
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: "n1"
+            exp_annotations:
+              summary: "n1 has stopped selling, because another cluster has replaced it"
+              runbook_url: /user/node-fenced.md
+  - name: "LeaseExpired: while a node has no lease"
+    interval: 15s
+    input_series:
+      - series: 'onsale_cluster_lease_expired{instance="n1",job="onsale"}'
+        values: '0x4 1x8'
+    alert_rule_test:
+      - eval_time: 45s
+        alertname: LeaseExpired
+        exp_alerts: []
+      - eval_time: 2m
+        alertname: LeaseExpired
+        exp_alerts:
+          - exp_labels:
+              severity: page
+              instance: "n1"
+            exp_annotations:
+              summary: "n1 has stopped selling: it reaches neither the backup store nor the standbys"
+              runbook_url: /user/node-fenced.md
   - name: "NodeGivenUp: from when a node is absent until it is back"
     interval: 15s
     input_series:

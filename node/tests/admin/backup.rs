@@ -10,6 +10,7 @@ mod copy;
 mod disaster;
 mod exchanges;
 mod feed;
+mod fence;
 mod health;
 mod invoices;
 mod latest;
@@ -207,6 +208,10 @@ impl SpareNode {
         let at = at_ms.map(format_time);
         args.extend(at.iter().flat_map(|at| ["--at", at]));
         onsale(&args)
+    }
+
+    fn confirm(&self) {
+        onsale(&["confirm-replacement", path_str(&self.config.node.data_dir)]).unwrap();
     }
 
     fn start(&self) -> LocalCluster {

@@ -154,6 +154,24 @@ impl Shop {
 }
 
 #[test]
+fn second_rollout_is_refused_until_the_first_has_ended() {
+    let local = crate::support::nodes::start(1, Default::default());
+    let url = format!("http://{}", local.nodes()[0].http_address);
+    let rollout = format!("'{ONSALE}' ctl --url {url} --key {} rollout --interrupt --run", local.operator_key());
+    // The second rollout is the first one's restart command.
+    let nested = format!("{rollout} \"{rollout} true\"");
+    let error = until("the first rollout runs its command", || {
+        let error = String::from_utf8(Command::new("sh").args(["-c", &nested]).output().unwrap().stderr).unwrap();
+        error.contains("running the command").then_some(error)
+    });
+    assert_eq!(error.matches("running the command").count(), 1, "{error}");
+    assert!(error.contains("another rollout has the lock"), "{error}");
+    let release = r#"{"id": "another", "ttl_s": 0}"#;
+    let request = crate::admin::client::ApiCall::new(&local, "PUT", "/v1/upgrade/lock").body(release);
+    assert_eq!(request.send_to(&local.nodes()[0].http_address).status, 204);
+}
+
+#[test]
 #[ignore = "slow: restarts nodes in several rollouts"]
 fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     let current = Some(Path::new(ONSALE));

@@ -21,6 +21,10 @@ fn feed_skips_nothing_when_one_backup_is_restored_twice() {
     let spare = SpareNode::replacing(&local);
     for count in [2, 8] {
         spare.restore(&config.backup.to, None).unwrap();
+        if count == 8 {
+            assert_err(onsale(&["serve", "--config", path_str(&spare.file)]), "has already replaced");
+            spare.confirm();
+        }
         let mut restored = spare.start();
         let mut orders = vec![first.clone()];
         orders.extend((0..count).map(|_| reader.buy(&restored, event)));

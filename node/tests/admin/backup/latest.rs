@@ -27,12 +27,17 @@ fn latest_state_is_restored_without_manual_steps() {
     assert!(!output.contains("reinstate"), "{output}");
     assert_err(onsale(&["serve", "--config", path_str(&spare.file)]), "still runs");
     sell(&old, event, 2);
+    until_backed_up(&config);
 
-    // Once the old cluster is down, the restored node starts, and the other two rejoin with empty disks.
+    // Once the old cluster is down, the node still lacks its last order. Restored again, it starts, and the other two
+    // rejoin with empty disks.
     (1..3).for_each(|node| old.kill(node));
+    assert_err(onsale(&["serve", "--config", path_str(&spare.file)]), "restore again");
+    std::fs::remove_dir_all(&spare.config.node.data_dir).unwrap();
+    spare.restore(from, None).unwrap();
     let new = spare.start();
     assert_eq!(tickets(&new, event, &valid), valid["tickets"]);
-    assert_eq!(sold(&new, event), 1);
+    assert_eq!(sold(&new, event), 2);
     assert_ok(ctl(&new, &["nodes", "list"]), "Redundancy is reduced");
     for node in [1, 2] {
         std::fs::remove_dir_all(old.directory().join(format!("node-{}", node + 1))).unwrap();

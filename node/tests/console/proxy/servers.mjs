@@ -4,7 +4,7 @@
 import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { randomBytes } from "node:crypto";
-import { chmodSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
+import { chmodSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from "node:fs";
 import { request } from "node:https";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
@@ -109,6 +109,8 @@ export function onsale() {
     ["[node]", `[node]\n${addressSettings(addresses)}`],
     ["[shop]", `[shop]\naddress = "${storefront}"`],
   );
+  mkdirSync(join(directory, "data"), { recursive: true });
+  write("data/new-cluster", "");
   return new Node(directory, addresses, config).start();
 }
 

@@ -61,6 +61,7 @@ const RUNBOOKS: &[(&str, &str)] = pages![
     "master-key-mismatch.md",
     "money-unmatched.md",
     "node-down.md",
+    "node-fenced.md",
     "node-given-up.md",
     "node-not-ready.md",
     "nodes-unknown.md",
