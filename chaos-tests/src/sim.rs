@@ -50,3 +50,4 @@ pub mod sites;
 pub mod summary;
 pub mod trace;
 pub mod verdict;
+mod witness;

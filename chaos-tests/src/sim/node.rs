@@ -19,6 +19,7 @@ use super::apply_monitor::ApplyMonitor;
 use super::components::{SimHalt, SimNet, SimWallClock, TaskLanes};
 use super::computer::{Computer, Job, NodeHandle};
 use super::trace::Trace;
+use super::witness::SimWitness;
 
 /// The inputs for starting a node's process.
 #[derive(Clone)]
@@ -31,11 +32,12 @@ pub(crate) struct NodeProcess {
     pub seed: u64,
     pub trace: Trace,
     pub monitor: ApplyMonitor,
+    pub witness: Arc<SimWitness>,
 }
 
 impl NodeProcess {
     pub async fn run(self) -> turmoil::Result {
-        let NodeProcess { computer, mut settings, detects_bots, has_gates, seed, trace, monitor } = self;
+        let NodeProcess { computer, mut settings, detects_bots, has_gates, seed, trace, monitor, witness } = self;
         let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
@@ -63,11 +65,15 @@ impl NodeProcess {
         let provider = settings.partners.providers.find("").cloned();
         let machines = |sales| monitor.machines(sales, &host, &trace);
         let registry = Registry::new();
+        let awaits_witness = settings.cluster.awaits_witness;
         let start = Cluster::start_seeded;
         let starting = Engine::start_with(start, settings, &components, &registry, machines);
         match starting.await {
             Ok(engine) => {
                 trace.event(&host, "started", format_args!(""));
+                if awaits_witness {
+                    engine.cluster.set_witness(Some(witness));
+                }
                 if detects_bots {
                     follow_holds(&engine);
                 }

@@ -606,6 +606,8 @@ impl Plan {
                 entry_bytes_max: 32 << 10,
                 digest_entries: self.digest_entries(),
                 is_always_busy: self.seed % 3 == 2,
+                awaits_witness: self.has_second_site(),
+                lease_ms: election_max * 2,
                 log: onsale_cluster::log::Config {
                     segment_bytes: self.segment_bytes,
                     cache_bytes: self.cache_bytes,

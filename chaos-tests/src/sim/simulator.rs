@@ -19,6 +19,7 @@ use super::panics;
 use super::plan::Plan;
 use super::provider;
 use super::trace::Trace;
+use super::witness::SimWitness;
 
 /// The partners' host.
 pub(crate) const SHOP: &str = "shop";
@@ -38,6 +39,7 @@ pub struct Simulator {
     down: BTreeMap<NodeId, Down>,
     /// The nodes that exited by themselves, each with its reason.
     pub exits: Vec<(NodeId, String)>,
+    witness: Arc<SimWitness>,
 }
 
 struct Down {
@@ -72,6 +74,7 @@ impl Simulator {
             links: LinkFaults::default(),
             down: BTreeMap::new(),
             exits: Vec::new(),
+            witness: Default::default(),
         }
     }
 
@@ -93,6 +96,7 @@ impl Simulator {
             seed: self.plan.seed,
             trace: self.trace.clone(),
             monitor: self.monitor.clone(),
+            witness: self.witness.clone(),
         };
         self.turmoil.host(host_name(id), move || process.clone().run());
     }

@@ -52,7 +52,7 @@ pub(crate) async fn complete_until_ms(handle: &NodeHandle) -> Result<u64, String
 pub(crate) async fn force_takeover(handle: &NodeHandle, monitor: &ApplyMonitor) -> anyhow::Result<()> {
     let since_ms = complete_until_ms(handle).await.map_err(anyhow::Error::msg)?;
     monitor.accept_loss(since_ms.saturating_sub(START_MS));
-    let loss = AcceptedLoss { since_ms, sales: BTreeSet::new(), is_primary_off: true };
+    let loss = AcceptedLoss { since_ms, sales: BTreeSet::new(), is_primary_off: false };
     let cluster = &handle.cluster;
     if let Some(takeover) = cluster.force_takeover(EAST.name, &loss, &BTreeSet::new()).await? {
         // The recovered cluster map may lack sales that exist in a group, so add them.
