@@ -133,7 +133,7 @@ pub mod waitlist;
 pub use command::PaymentNote;
 pub use features::Feature;
 pub use image::{Earnings, EarningsLine, SaleImage};
-pub use orders::{BankTransfer, PaymentDetails, WaitStage, mod_97};
+pub use orders::{BankTransfer, Payee, PaymentDetails, Repayment, Span, WaitStage, mod_97};
 pub use orders::{
     Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, FeedState, Forfeit,
     Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund, OutsideRefunds, Payment, PriceList, PricesState,

@@ -16,7 +16,7 @@ pub use deal::Deal;
 pub(crate) use feed::{Feed, FeedTag};
 pub use feed::{FeedState, OrderCursor, OrderUpdates};
 pub(crate) use payments::LATE_PAYMENT_MS;
-pub use payments::{BankTransfer, PaymentDetails, WaitStage, mod_97};
+pub use payments::{BankTransfer, Payee, PaymentDetails, Repayment, Span, WaitStage, mod_97};
 pub use payments::{
     Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, Money, OutsideKind,
     OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage,

@@ -8,6 +8,7 @@
 //! The money passes through `Account::Clearing`, which sums to zero across events while nothing is under way. A
 //! purchase that stays in one event has no record here.
 
+mod guessed_refunds;
 mod loan;
 mod recovery;
 mod refunds_due;
@@ -20,6 +21,7 @@ use std::sync::Arc;
 
 use crate::after_sale::FundSource;
 use crate::ids::{OrderId, SaleId};
+use crate::orders::{Repayment, Span};
 use crate::policy::Policy;
 use crate::sale::Sale;
 use crate::stored::Stored;
@@ -40,6 +42,8 @@ pub struct Purchases {
     pub shares: BTreeMap<ShareId, Share>,
     /// The claims that have overtaken the decision which creates their share.
     pub early_claims: BTreeMap<ShareId, Claim>,
+    /// The refunds of each loan that a lost dispute has replaced.
+    pub replaced: BTreeMap<ShareId, Vec<Span>>,
 }
 
 /// What connects one order to other events.
@@ -64,6 +68,8 @@ pub struct Purchase {
     pub loans: Vec<Loan>,
     /// The money of this order's payment that waits for a transaction's decision.
     pub parked: Option<i64>,
+    /// Whom the refunds of this order's shares were for.
+    pub repayments: Vec<(ShareId, Repayment)>,
 }
 
 /// Money of one source that pays for an order in another event.
@@ -124,8 +130,8 @@ pub enum SourceStatus {
     Lost,
 }
 
-stored!(Purchases: orders shares early_claims);
-stored!(Purchase: id parent earlier credit has_borrowed_transfer method terms children loans parked);
+stored!(Purchases: [632 bounded: 1 replaced] orders shares early_claims);
+stored!(Purchase: [633: 1 repayments] id parent earlier credit has_borrowed_transfer method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
 stored!(Share: lender order kind refund_due amount left status);
 stored!(Claim: status limit refunded);

@@ -62,6 +62,8 @@ pub struct Season {
     pub dispute: SeasonDispute,
     /// The latest round that pinned this part is a return under the refund tiers.
     pub is_return: bool,
+    /// After a lost dispute, the refunds that stand: of every part in the first event, and otherwise of this one.
+    pub final_refunds: Vec<(SaleId, i64)>,
 }
 
 /// The facts that all parts of a season ticket share.
@@ -112,7 +114,7 @@ pub enum StepReply {
 
 // `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original
 // encoding starts with an event ID, which is far too small to be mistaken for such a marker.
-stored!(Season: terms others [492: 1 is_return] standing round stage refusal share kept; added 9: dispute);
+stored!(Season: terms others [492: 1 is_return, 2 final_refunds] standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 Settled);
@@ -168,6 +170,7 @@ impl Season {
             kept: Vec::new(),
             dispute: SeasonDispute::default(),
             is_return: false,
+            final_refunds: Vec::new(),
         }
     }
 

@@ -75,26 +75,31 @@ impl Sale {
         }
         let (mut lent, mut replaced_for_borrowers) = (0, 0);
         let source = FundSource::Payment { order };
+        let claimed_here = sum(funded.iter().map(|(_, amount)| *amount).chain([premium, ended_premium]));
+        let ends_refunds = settles_loss && (pays || is_fully_owed && self.lent(source) == 0);
+        let replaced_by_payee =
+            if ends_refunds { self.replace_charge_refunds((order, index), dispute, claimed_here) } else { None };
         if pays {
-            if dispute.stage == DisputeStage::Lost {
-                replaced_for_borrowers = self.replace_borrowers_refunds(source, &related, owed_before);
+            if dispute.stage == DisputeStage::Lost && replaced_by_payee.is_none() {
+                replaced_for_borrowers = self.guess_borrowers_refunds(source, &related, owed_before);
             }
             self.dispute_season(order, dispute.stage);
             lent = self.dispute_loans(order, dispute.stage);
-        } else if settles_loss && is_fully_owed && self.lent(source) == 0 {
+        } else if ends_refunds {
             // The charge pays for nothing any more, but other events still count their parts of it as refunded.
-            replaced_for_borrowers = self.replace_borrowers_refunds(source, &related, owed_before);
+            if replaced_by_payee.is_none() {
+                replaced_for_borrowers = self.guess_borrowers_refunds(source, &related, owed_before);
+            }
             self.announce_source(source, SourceStatus::Lost);
         }
         let now_ms = self.now_ms;
         let season_loss =
             if pays && dispute.stage == DisputeStage::Lost { self.write_off_season_shares(order) } else { 0 };
         // Store the dispute, with the total that the charge still pays for.
-        let amounts = funded.iter().map(|(_, amount)| *amount);
-        let claimed = sum(amounts.chain([season_loss, lent, premium, ended_premium]));
+        let claimed = sum([claimed_here, season_loss, lent]);
         self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
-                payments.record_dispute(order, index, dispute, claimed, now_ms);
+                payments.update_charge(order, index, |charge| charge.record_dispute(dispute, claimed, now_ms));
             }
         });
         // Report the change for each affected order, and cancel its tickets if the dispute is lost.
@@ -127,9 +132,9 @@ impl Sale {
         self.post(Cause::Dispute, order);
         let seats = self.revoke_if_charged_back(order, changes);
         if settles_loss && let Some(charge) = self.charge_at(order, index) {
-            // Update the orders' refunded totals, except for the shares that other events update.
-            let elsewhere =
-                self.season(order).map_or(0, |it| it.dispute.on_hold_for_others).saturating_add(replaced_for_borrowers);
+            // Update the orders' refunded totals, except for the refunds that have come off their payees' already.
+            let on_hold = self.season(order).map_or(0, |it| it.dispute.on_hold_for_others);
+            let elsewhere = replaced_by_payee.unwrap_or(on_hold.saturating_add(replaced_for_borrowers));
             let change = charge.owed().saturating_sub(owed_before);
             self.adjust_refunded_totals(&related, change.saturating_add(elsewhere));
         }

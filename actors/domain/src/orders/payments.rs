@@ -12,7 +12,8 @@ mod index_keys;
 pub(crate) use details::LATE_PAYMENT_MS;
 pub use details::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use history::{
-    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Refund, RefundStop,
+    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Payee, Refund, RefundStop,
+    Repayment, Span,
 };
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -93,11 +93,18 @@ pub enum Message {
     ShareClaim {
         id: crate::purchase::ShareId,
         claim: crate::purchase::Claim,
+        /// The refunds of the share that a lost dispute has replaced.
+        replaced: Vec<crate::orders::Span>,
     },
     /// From the new event of an exchange to the old one: the tickets have ended in a cancelled event.
     RefundExchangeFee {
         order: crate::ids::OrderId,
         child: crate::ids::OrderId,
+    },
+    /// From the first event of a season ticket whose dispute is lost: how much of the receiver's refunds stands.
+    SeasonRefunds {
+        order: crate::ids::OrderId,
+        amount: i64,
     },
     SeasonDispute {
         order: crate::ids::OrderId,
@@ -147,7 +154,8 @@ stored!(Message:
     122 RevokeRenewalCodes { email_changes },
     11 SeasonDispute { order status },
     60 ShareBalances { shares },
-    61 ShareClaim { id claim },
+    12 SeasonRefunds { order amount },
+    61 ShareClaim { id claim [1 replaced] },
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
     31 OfferUse { offer body },
@@ -194,6 +202,7 @@ impl Sale {
             Message::ReverseOrphan { id } => self.reverse_orphan(id, changes),
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
+            Message::SeasonRefunds { order, amount } => self.receive_season_refunds(order, (from, to), amount),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::SeasonKey { key, events } => self.receive_season_key((from, to), key, events),
             Message::SeasonCards { first, cards } => self.receive_season_cards((first, to), cards),
@@ -205,7 +214,7 @@ impl Sale {
                     self.receive_share_balance(from, id, share, changes);
                 }
             }
-            Message::ShareClaim { id, claim } => self.receive_claim(id, claim, changes),
+            Message::ShareClaim { id, claim, replaced } => self.receive_claim(id, claim, &replaced, changes),
             Message::RefundExchangeFee { order, child } => {
                 self.refund_exchange_fee(order, (from, child));
             }

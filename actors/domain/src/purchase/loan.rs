@@ -5,7 +5,7 @@ use crate::after_sale::{Fund, FundSource, Reversal, ReversalReason};
 use crate::change::Change;
 use crate::ids::{OrderId, PartnerId, SaleId};
 use crate::ledger::{Account, Cause};
-use crate::orders::DisputeStage;
+use crate::orders::{DisputeStage, Payee};
 use crate::price::sum;
 use crate::protocol::{Finding, Message};
 use crate::rejection::Rejection;
@@ -68,7 +68,8 @@ impl Sale {
     pub(crate) fn send_claim(&mut self, loan: Loan) {
         if loan.source != FundSource::Partner {
             let (id, claim) = (loan.id, loan.claim);
-            self.send(loan.borrower.0, Message::ShareClaim { id, claim });
+            let replaced = self.extensions.purchases.replaced.get(&id).cloned().unwrap_or_default();
+            self.send(loan.borrower.0, Message::ShareClaim { id, claim, replaced });
         }
     }
 
@@ -106,6 +107,8 @@ impl Sale {
         self.record_repayment(order, fund, record);
         let on_hold = record.on_hold.saturating_sub(on_hold_before);
         loan.on_hold = loan.on_hold.saturating_add(on_hold);
+        let payee = Payee::Loan { id: loan.id, from: loan.amount.saturating_sub(loan.left) };
+        self.note_payees(source, &[(payee, amount)]);
         loan.left = loan.left.saturating_sub(amount);
         self.put_loan(order, *loan);
         let partner = self.orders.get(order).map_or(PartnerId(0), |it| it.partner);

@@ -1,15 +1,27 @@
 //! Tells borrowers whether the refunds that they asked for have been paid, which only the payment's event sees.
 //!
-//! A payment does not record which order each refund is for. So all that a share has given back counts as due, up to what
-//! the payment still owes.
+//! Where it is unknown whom an unpaid refund is for, all that a share has given back counts as due, up to what its source
+//! still owes.
 
 use super::{Loan, ShareId};
 use crate::after_sale::FundSource;
 use crate::ids::OrderId;
-use crate::orders::Charge;
+use crate::orders::{Charge, Repayment, Span};
 use crate::price::sum;
 use crate::protocol::Message;
 use crate::sale::Sale;
+
+impl Loan {
+    /// Returns the part of a charge's unpaid refunds that may be for this loan.
+    fn owed_by(&self, charge: &Charge) -> i64 {
+        let of_loan = |all: &[Repayment]| Span::total(&Repayment::of_loan(all, self.id));
+        let unpaid = charge.unpaid_spans();
+        if of_loan(charge.repayments()) < self.amount.saturating_sub(self.left) || unpaid.iter().any(|it| it.from < 0) {
+            return charge.owed();
+        }
+        of_loan(&Repayment::within(charge.repayments(), &unpaid))
+    }
+}
 
 impl Sale {
     /// Returns what another event has yet to pay out for an order's refunds.
@@ -38,7 +50,9 @@ impl Sale {
 
     pub(super) fn send_refund_due(&mut self, loan: Loan) {
         let owed = match loan.source {
-            FundSource::Payment { order } => self.payment(order).map(|it| sum(it.charges.iter().map(Charge::owed))),
+            FundSource::Payment { order } => {
+                self.payment(order).map(|it| sum(it.charges.iter().map(|it| loan.owed_by(it))))
+            }
             source => self.borrowed(source).map(|it| it.refund_due),
         };
         if let Some(owed) = owed.filter(|_| loan.left < loan.amount) {

@@ -137,7 +137,7 @@ impl Sale {
             if let FundSource::Share { id } = fund.source
                 && let Some(claim) = self.purchases_mut().early_claims.remove(&id)
             {
-                self.receive_claim(id, claim, changes);
+                self.receive_claim(id, claim, &[], changes);
             }
         }
         let source = FundSource::Payment { order };

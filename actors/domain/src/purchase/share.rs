@@ -7,6 +7,7 @@ use crate::after_sale::{Fund, FundSource, OutboxTopic, ReversalReason};
 use crate::change::Change;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
+use crate::orders::Span;
 use crate::protocol::Message;
 use crate::sale::{Repricing, Sale};
 
@@ -59,7 +60,7 @@ impl Sale {
         let left = Vec::from_iter(ids.filter(|id| shares.get(id).is_some_and(|it| it.left > 0)));
         let claim = Claim { status: SourceStatus::Refunded, limit: 0, refunded: 0 };
         for &id in &left {
-            self.receive_claim(id, claim, changes);
+            self.receive_claim(id, claim, &[], changes);
         }
         !left.is_empty()
     }
@@ -134,7 +135,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn receive_claim(&mut self, id: ShareId, claim: Claim, changes: &mut Vec<Change>) {
+    pub(crate) fn receive_claim(&mut self, id: ShareId, claim: Claim, replaced: &[Span], changes: &mut Vec<Change>) {
         let source = FundSource::Share { id };
         let purchases = self.purchases_mut();
         let Some(share) = purchases.shares.get_mut(&id) else {
@@ -146,8 +147,7 @@ impl Sale {
         let holders = self.share_holders(source);
         if before.status < claim.status {
             if claim.status == SourceStatus::Lost {
-                let repaid = before.amount.saturating_sub(before.left);
-                self.replace_share_refunds(source, &holders, repaid.saturating_sub(claim.refunded));
+                self.replace_share_refunds((id, before), claim.refunded, replaced);
             }
             self.announce_source(source, claim.status);
             for &order in &holders {

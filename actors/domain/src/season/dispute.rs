@@ -9,8 +9,9 @@ use super::{Season, SeasonStatus};
 use crate::after_sale::OutboxTopic;
 use crate::features::Feature;
 use crate::ids::{OrderId, SaleId};
-use crate::orders::DisputeStage;
+use crate::orders::{Deal, DisputeStage, Payee, Repayment};
 use crate::price::sum;
+use crate::protocol::Message;
 use crate::sale::Sale;
 
 /// The status only moves forward, so duplicate and reordered updates are harmless.
@@ -78,10 +79,65 @@ impl Sale {
         }
     }
 
-    /// Removes the refunds that were on hold during a dispute from the order's refunded total: the dispute was lost, so
-    /// the chargeback replaces them. In the first event, `RecordDispute` does this instead.
+    /// Returns what the first event has refunded, or owes, for each part.
+    pub(crate) fn season_refunds(&self, order: OrderId) -> Vec<(SaleId, i64)> {
+        let deal = self.payment(order).and_then(|it| it.deal.as_deref());
+        let (Some(season), Some(Deal::AcrossEvents { parts })) = (self.season(order), deal) else {
+            return Vec::new();
+        };
+        let pairs = parts.iter().zip(&season.kept);
+        pairs.map(|(&(event, price), &(_, kept))| (event, price.saturating_sub(kept))).collect()
+    }
+
+    /// Tells each part how much of its `refunds` a lost dispute has not replaced.
+    pub(crate) fn replace_season_refunds(
+        &mut self,
+        order: OrderId,
+        mut refunds: Vec<(SaleId, i64)>,
+        replaced: &[Repayment],
+    ) {
+        let Some(mut season) = self.season(order).filter(|_| !refunds.is_empty()).cloned() else {
+            return;
+        };
+        for (event, amount) in &mut refunds {
+            *amount = amount.saturating_sub(Repayment::total(replaced, |it| it == Payee::SeasonPart { event: *event }));
+        }
+        season.final_refunds = refunds;
+        self.send_season_refunds(order, &season);
+        self.put_season(order, season);
+        self.cap_season_refunds(order);
+    }
+
+    pub(super) fn send_season_refunds(&mut self, order: OrderId, season: &Season) {
+        for &(event, amount) in season.final_refunds.iter().filter(|it| season.others.contains(&it.0)) {
+            self.send(event, Message::SeasonRefunds { order, amount });
+        }
+    }
+
+    pub(crate) fn receive_season_refunds(&mut self, order: OrderId, (first, own): (SaleId, SaleId), amount: i64) {
+        if let Some(mut season) = self.season(order).filter(|it| it.terms.first == first).cloned() {
+            season.final_refunds = vec![(own, amount)];
+            self.put_season(order, season);
+            self.cap_season_refunds(order);
+        }
+    }
+
+    /// Lowers a part's refunded total to what stands after a lost dispute. A refund may still come before the
+    /// cancellation, and is never paid.
+    pub(crate) fn cap_season_refunds(&mut self, order: OrderId) {
+        let own = |season: &Season| {
+            season.final_refunds.iter().find(|it| Some(it.0) == season.share.map(|it| it.event)).copied()
+        };
+        if let Some((_, max)) = self.season(order).and_then(own) {
+            let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
+            self.lower_refunded_total(order, returned.saturating_sub(max));
+        }
+    }
+
+    /// Removes the refunds that were on hold during a lost dispute from the order's refunded total, unless the first
+    /// event has said which ones stand. In the first event, `RecordDispute` does this instead.
     pub(super) fn drop_refunds_on_hold(&mut self, order: OrderId, season: &Season) {
-        if season.is_disputed() && !season.is_coordinator() {
+        if season.is_disputed() && !season.is_coordinator() && season.final_refunds.is_empty() {
             let amount = sum(self.reversals(order).iter().map(|it| it.on_hold));
             self.change_after_sale_record(order, |record| record.returned = record.returned.saturating_sub(amount));
             self.mark_order_changed(order);

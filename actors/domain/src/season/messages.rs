@@ -82,6 +82,11 @@ impl Sale {
     pub(crate) fn restate_seasons(&mut self) {
         let (mut shares, mut disputed) = (BTreeMap::<SaleId, Vec<_>>::new(), Vec::new());
         let all = self.seasons.iter().flat_map(|it| it.all());
+        let lost = all.filter(|(_, it)| it.is_coordinator() && !it.final_refunds.is_empty());
+        for (order, season) in Vec::from_iter(lost.map(|(order, it)| (order, it.clone()))) {
+            self.send_season_refunds(order, &season);
+        }
+        let all = self.seasons.iter().flat_map(|it| it.all());
         for (order, season) in all.filter(|(_, it)| it.standing == SeasonStatus::Sold) {
             if season.is_coordinator() {
                 if season.dispute.announced != DisputeStatus::Undisputed {

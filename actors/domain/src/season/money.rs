@@ -12,7 +12,7 @@ use crate::after_sale::{Fund, FundSource};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
 use crate::ledger::{Account, Cause};
-use crate::orders::{Charge, Payment};
+use crate::orders::{Charge, Payee, Payment};
 use crate::outcome::SeatRuns;
 use crate::payment_reference::PaymentReference;
 use crate::price::sum;
@@ -132,12 +132,18 @@ impl Sale {
         }
     }
 
-    /// Schedules a refund in the first event. `amount` must already have been deducted from the shares in `season`.
+    /// Schedules a refund in the first event. `amount` must already have been deducted from the shares in `season`,
+    /// which must not have been stored yet.
     pub(crate) fn repay_season(&mut self, order: OrderId, season: &Season, amount: i64) {
         if amount == 0 {
             return;
         }
         self.changing = true;
+        let before = self.season(order).into_iter().flat_map(|it| &it.kept);
+        let lowered = before.zip(&season.kept);
+        let payees = lowered.map(|(&(event, old), &(_, new))| (Payee::SeasonPart { event }, old.saturating_sub(new)));
+        let payees = Vec::from_iter(payees);
+        self.note_payees(FundSource::Payment { order }, &payees);
         let is_over = season.kept.iter().all(|(_, share)| *share == 0);
         let now_ms = self.now_ms;
         self.update_payment_and_draft(order, |orders| {

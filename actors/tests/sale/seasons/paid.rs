@@ -380,6 +380,28 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
     }
 }
 
+#[test]
+fn lost_dispute_replaces_every_unpaid_refund_of_a_part() {
+    let goodwill = |amount| Service::RefundAmount { order: ORDER, amount, refuses_repeat: false };
+    for is_reported in [false, true] {
+        let mut sim = paid(onsale_domain::Feature::HIGHEST_LEVEL);
+        sim.apply_ok(0, goodwill(100));
+        sim.apply_ok(1, goodwill(200));
+        assert_eq!(sim.settle_refunds().iter().sum::<i64>(), 300);
+        sim.apply_ok(1, goodwill(400));
+        if is_reported {
+            sim.finish();
+        }
+        let dispute = Dispute { stage: DisputeStage::Lost, amount: TOTAL - 300, fee: 0 };
+        sim.apply_ok(0, Service::RecordDispute { order: ORDER, charge: charge_name(), dispute });
+        sim.fail_over(0);
+        assert_eq!(sim.settle_refunds(), [0; 0]);
+        sim.resolve();
+        let returned = [0, 1].map(|event| sim.sales[event].after_sale_record(ORDER).map(|it| it.returned));
+        assert_eq!(returned, [Some(100), Some(200)], "{is_reported}");
+    }
+}
+
 at_both_levels! {
     payment_buys_every_part_despite_any_crash
     a_refusal_and_a_cancellation_refund_everything_once_despite_any_crash

@@ -4,9 +4,11 @@
 
 mod lost;
 mod outside;
+mod repayments;
 mod stops;
 
 pub use outside::{OutsideKind, OutsideRefund, OutsideRefunds};
+pub use repayments::{Payee, Repayment, Span};
 pub use stops::RefundStop;
 
 use super::{Charge, ChargeDisposition, ChargeName, Payment, Payments, Stage};
@@ -27,6 +29,7 @@ pub struct ChargeHistory {
     pub stops: Vec<RefundStop>,
     /// The number of refunds that the provider has reported as failed. Retries stop at the third.
     pub failures: u16,
+    pub repayments: Vec<Repayment>,
     /// The platform's fee according to the provider, if it was recorded.
     pub platform_fee: Option<i64>,
 }
@@ -40,6 +43,8 @@ pub struct Refund {
     /// The log time at which a partial refund got its number, which some providers need to identify it. 0 for a full
     /// refund.
     pub numbered_ms: u64,
+    /// Its end among the charge's `repayments`, or 0 if there were none.
+    pub until: i64,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -57,8 +62,8 @@ pub enum DisputeStage {
     Lost,
 }
 
-stored!(ChargeHistory: [860: 1 platform_fee] parts dispute replaced; added 1: outside stops failures);
-stored!(Refund: number amount is_done numbered_ms);
+stored!(ChargeHistory: [860: 1 platform_fee, 2 repayments] parts dispute replaced; added 1: outside stops failures);
+stored!(Refund: number amount [631: 1 until] is_done numbered_ms);
 stored!(Dispute: stage amount fee);
 stored!(DisputeStage: 1 Open, 2 Won, 3 Lost);
 
@@ -76,6 +81,7 @@ impl Charge {
             amount: self.money.amount,
             is_done: self.disposition == Refunded,
             numbered_ms: 0,
+            until: if self.repayments().is_empty() { 0 } else { self.money.amount },
         });
         let whole = whole.filter(|_| !self.is_itemised());
         let all = self.partial_refunds().iter().copied().chain(whole);
@@ -98,7 +104,7 @@ impl Charge {
         let undisputed = self.money.amount.saturating_sub(self.disputed());
         let left = undisputed.saturating_sub(self.settled());
         self.history.get_or_insert_default().replaced = self.next_refund_number;
-        self.schedule_partial_refund(amount.min(left), at_ms);
+        self.schedule_partial_refund(amount.min(left), 0, at_ms);
     }
 
     /// Returns the amount that the buyer has received back in any way except a dispute.
@@ -140,10 +146,36 @@ impl Charge {
         self.dispute().is_some_and(|dispute| dispute.stage == DisputeStage::Lost) && !self.is_lost_in_part()
     }
 
-    fn schedule_partial_refund(&mut self, amount: i64, at_ms: u64) {
+    /// Stores a dispute's state. `funded` is the part of the charge that pays for tickets, which a lost dispute
+    /// cancels.
+    pub(crate) fn record_dispute(&mut self, dispute: Dispute, funded: i64, at_ms: u64) {
+        let (parts, owed) = (self.refunds().collect(), self.owed());
+        self.set_dispute(dispute);
+        if dispute.stage == DisputeStage::Lost {
+            // Replace the pending refunds with one for what the buyer is entitled to beyond the disputed amount.
+            self.history.get_or_insert_default().parts = parts;
+            // Skip the number that a full refund would have used, so that it is replaced too.
+            self.next_refund_number = self.next_refund_number.saturating_add(1);
+            // Example: with 30 owed, tickets of 70 and a dispute over 80, the buyer is still owed 20.
+            let claim = if self.disposition == ChargeDisposition::Unmatched {
+                self.money.amount
+            } else {
+                owed.saturating_add(funded)
+            };
+            self.owe_instead(claim.saturating_sub(self.disputed()), at_ms);
+        }
+    }
+
+    fn schedule_partial_refund(&mut self, amount: i64, until: i64, at_ms: u64) {
         let history = self.history.get_or_insert_default();
         if amount > 0 {
-            history.parts.push(Refund { number: self.next_refund_number, amount, is_done: false, numbered_ms: at_ms });
+            history.parts.push(Refund {
+                number: self.next_refund_number,
+                amount,
+                is_done: false,
+                numbered_ms: at_ms,
+                until,
+            });
             self.next_refund_number = self.next_refund_number.saturating_add(1);
         }
     }
@@ -181,6 +213,7 @@ impl Payments {
             else {
                 return;
             };
+            let until = if charge.repayments().is_empty() { 0 } else { charge.position().saturating_add(amount) };
             // Deduct any advance. If the whole charge is then due, its disposition records that instead of `parts`.
             let amount = charge.offset(amount);
             if is_over && amount == charge.money.amount && charge.partial_refunds().is_empty() {
@@ -188,7 +221,7 @@ impl Payments {
                 charge.disposition =
                     if planted(Bug::RefundForgotten) { ChargeDisposition::Refunded } else { ChargeDisposition::Owed };
             } else {
-                charge.schedule_partial_refund(amount, at_ms);
+                charge.schedule_partial_refund(amount, until, at_ms);
             }
         });
     }
@@ -288,28 +321,6 @@ impl Payments {
             }
         });
         Ok(true)
-    }
-
-    /// Stores a dispute's state. `funded` is the part of the charge that pays for tickets, which a lost dispute
-    /// cancels.
-    pub(crate) fn record_dispute(&mut self, order: OrderId, index: usize, dispute: Dispute, funded: i64, at_ms: u64) {
-        self.update_charge(order, index, |charge| {
-            let (parts, owed) = (charge.refunds().collect(), charge.owed());
-            charge.set_dispute(dispute);
-            if dispute.stage == DisputeStage::Lost {
-                // Replace the pending refunds with one for what the buyer is entitled to beyond the disputed amount.
-                charge.history.get_or_insert_default().parts = parts;
-                // Skip the number that a full refund would have used, so that it is replaced too.
-                charge.next_refund_number = charge.next_refund_number.saturating_add(1);
-                // Example: with 30 owed, tickets of 70 and a dispute over 80, the buyer is still owed 20.
-                let claim = if charge.disposition == ChargeDisposition::Unmatched {
-                    charge.money.amount
-                } else {
-                    owed.saturating_add(funded)
-                };
-                charge.owe_instead(claim.saturating_sub(charge.disputed()), at_ms);
-            }
-        });
     }
 
     /// Schedules the refund of an unmatched charge. If several have this reference, the oldest is refunded.

@@ -7,7 +7,7 @@ use crate::after_sale::{EventStatus, Fund, FundSource, OrderMoney, OutboxTopic, 
 use crate::features::Feature;
 use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause, PostedShares, Shares};
-use crate::orders::{Charge, Payment};
+use crate::orders::{Charge, Payee, Payment};
 use crate::price::{Price, prorate};
 use crate::purchase::{SourceKind, SourceStatus};
 use crate::sale::Sale;
@@ -271,6 +271,7 @@ impl Sale {
         let partner = stored.map_or(PartnerId(0), |stored| stored.partner);
         for fund in repaid {
             self.record_repayment(order, fund, &mut record);
+            self.note_payees(fund.source, &[(Payee::Order { order }, fund.amount)]);
             self.repay_order(order, partner, fund);
         }
         // A shop that requests a refund pays the buyer as part of that call. The refund stays owed if the seller is the
@@ -285,6 +286,7 @@ impl Sale {
         self.change_after_sale_record(order, |after_sale| {
             after_sale.returned = after_sale.returned.saturating_add(record.amount())
         });
+        self.cap_season_refunds(order);
         if record.tickets > 0 && self.after_sale_header().status == EventStatus::Cancelled {
             self.reclaim_exchange_fees(order);
         }

@@ -25,6 +25,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         kept: _,
         dispute: _,
         is_return: _,
+        final_refunds: _,
     } = season;
     let state = match standing {
         SeasonStatus::Unsold if is_undecided => SeasonState::Confirming,

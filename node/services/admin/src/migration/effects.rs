@@ -67,6 +67,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],
+        RefundPayees => vec![],
         AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 

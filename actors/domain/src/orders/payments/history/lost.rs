@@ -36,17 +36,17 @@ impl Charge {
         // The disposition implies a full refund only while no request is withdrawn.
         let implied = self.refunds().find(|it| !self.partial_refunds().contains(it));
         if let Some(whole) = implied {
-            self.schedule_partial_refund(whole.amount, at_ms);
+            self.schedule_partial_refund(whole.amount, whole.until, at_ms);
         }
         let recorded = self.requested_under(number).filter(|it| it.is_done).map_or(0, |it| it.amount);
         let reused = self.partial_refunds().iter().copied().find(|it| it.number == number && !self.is_replaced(it));
         let outside = self.outside_refunds_mut();
         outside.withdrawn.retain(|it| it.number != number);
         outside.replace_recorded(amount.saturating_sub(recorded));
-        self.withdraw(Refund { number, amount, is_done: true, numbered_ms: at_ms });
+        self.withdraw(Refund { number, amount, is_done: true, numbered_ms: at_ms, until: 0 });
         if let Some(reused) = reused {
             let rest = self.offset(reused.amount);
-            self.schedule_partial_refund(rest, at_ms);
+            self.schedule_partial_refund(rest, reused.until, at_ms);
         }
     }
 }

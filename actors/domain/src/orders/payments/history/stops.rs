@@ -91,7 +91,7 @@ impl Charge {
 
     pub(super) fn add_stopped_refund(&mut self, amount: i64, reason: &str, at_ms: u64) {
         let number = self.next_refund_number;
-        self.schedule_partial_refund(amount, at_ms);
+        self.schedule_partial_refund(amount, 0, at_ms);
         self.stop(RefundStop { number, reason: reason.into(), at_ms, ..RefundStop::default() });
     }
 
@@ -99,7 +99,7 @@ impl Charge {
     pub(super) fn replace(&mut self, refund: Refund, amount: i64, stop: Option<RefundStop>, at_ms: u64) {
         self.withdraw(refund);
         let number = self.next_refund_number;
-        self.schedule_partial_refund(amount, at_ms);
+        self.schedule_partial_refund(amount, refund.until, at_ms);
         if let Some(stop) = stop {
             self.stop(RefundStop { number, ..stop });
         }

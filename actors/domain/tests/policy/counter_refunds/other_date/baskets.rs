@@ -72,3 +72,40 @@ fn reversed_basket_ends_the_tickets_for_which_a_lost_part_was_exchanged() {
         assert_eq!((dates.sold(), dates.money()[1]), (vec![0, 0, 0], 0));
     }
 }
+
+#[test]
+fn chargeback_replaces_the_refund_of_the_order_that_it_was_for() {
+    for paid in 0..3 {
+        let mut dates = bought(2);
+        // The exchange passes a part of the second event's share on to the third.
+        dates.begin(1, ORDER, 2, 0);
+        dates.settle();
+        let orders = [ORDER, ORDER, OrderId(902)];
+        for (shop, order) in orders.into_iter().enumerate() {
+            dates.shops[shop].run(Service::RefundAmount { order, amount: 2_000, refuses_repeat: false });
+            dates.settle();
+        }
+        let by_card = |dates: &Dates| {
+            [0, 1, 2].map(|at| {
+                let sale = &dates.shops[at].sale;
+                let cash: i64 = sale.reversals(orders[at]).iter().map(|it| it.by_partner).sum();
+                sale.after_sale_record(orders[at]).unwrap().returned - cash
+            })
+        };
+        let granted = by_card(&dates);
+        assert!(granted.iter().all(|it| *it > 0), "{granted:?}");
+
+        dates.shops[0].run(Command::RecordRefund {
+            order: ORDER,
+            charge: charge(),
+            number: paid as u16,
+            is_done: true,
+        });
+        let dispute = Dispute { stage: DisputeStage::Lost, amount: 3 * 10_300 - granted[paid], fee: 0 };
+        dates.run(0, Service::RecordDispute { order: ORDER, charge: *charge(), dispute });
+        dates.settle();
+        dates.resolve(&[0, 1, 2]);
+        assert_eq!(by_card(&dates), [0, 1, 2].map(|at| if at == paid { granted[at] } else { 0 }));
+        assert_eq!((dates.sold(), dates.shops[0].owed(ORDER)), (vec![0; 3], 0));
+    }
+}

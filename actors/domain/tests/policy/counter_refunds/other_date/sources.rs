@@ -186,7 +186,7 @@ fn chargeback_replaces_an_unpaid_refund_of_the_whole_charge() {
             });
             assert_eq!(
                 (refunded, dates.shops[OLD].owed(paid), dates.money()),
-                ([rest, 0, 0], rest, [0, 0]),
+                ([OLD, NEW, 2].map(|at| if at == last { rest } else { 0 }), rest, [0, 0]),
                 "{last} {is_opened} {rest}"
             );
         }
