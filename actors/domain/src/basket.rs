@@ -3,6 +3,7 @@
 //! The first event takes the payment. When the money arrives, a `transaction` turns each hold into an ordinary order
 //! with the same ID, whose money is a share of that payment. Until then, the other events `wait` with their holds.
 
+mod late;
 mod transaction;
 mod wait;
 
@@ -52,6 +53,7 @@ pub struct Baskets {
     waiting: BTreeMap<HoldId, OrderId>,
     /// The record that was examined last.
     swept: u128,
+    late: BTreeMap<OrderId, late::LatePart>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -64,7 +66,7 @@ struct Record {
 
 stored!(Basket: order partner currency is_test parts);
 stored!(BasketPart: event hold total);
-stored!(Baskets: records waiting swept);
+stored!(Baskets: [634 bounded: 1 late] records waiting swept);
 stored!(Record: basket own shares_email);
 
 impl Baskets {

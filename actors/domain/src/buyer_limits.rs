@@ -220,6 +220,8 @@ impl Sale {
             self.release_held(held, changes);
         } else if self.payment(order).is_some() {
             self.change_payment(order, |it| (it.stage, it.lapsed) = (Stage::Over, None));
+        } else {
+            self.forget_late_part(order);
         }
     }
 }

@@ -143,6 +143,7 @@ mod remove_codes;
 mod remove_hall;
 mod remove_visitor;
 mod reopen_sale;
+mod reopen_transfer;
 mod report_lease;
 mod request_exchange;
 mod reschedule;

@@ -282,6 +282,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
                     .chain(services::counter_refunds())
                     .chain(services::attendance())
                     .chain(services::holders())
+                    .chain(services::late_transfer())
                     .chain(services::memberships())
                     .chain(services::invoices())
                     .chain([onsale_domain::command::Service::LeaveTestMode { secret: [8; 32] }])

@@ -9,12 +9,17 @@ use super::Actors;
 use super::draw::Draw;
 use super::fixture::REHEARSAL;
 
-/// Books the price, a part of it, or its reversal, unless the buyer gives the transfer up. An event refuses money for
-/// an order without a transfer.
+/// Books the price, a part of it, or its reversal, unless the buyer gives the transfer up. An expired one is reopened
+/// first. An event refuses money for an order without a transfer.
 pub fn generate(d: &Draw<'_>) -> Option<()> {
     let payment = d.pick(d.sale.bank_transfers());
     if let Some(it) = payment.filter(|_| d.one_in(8)) {
         return d.send(Service::NotePayment { order: it.order, provider: it.provider, note: PaymentNote::Abandoned });
+    }
+    if let Some((it, others)) = payment.and_then(|it| Some((it, Transfer::of(it)?.expired_with?))) {
+        for event in [d.event].into_iter().chain(others).flat_map(|event| [event; 2]) {
+            d.at(event)?.send(Service::ReopenTransfer { order: it.order, bookings: vec![(0, it.money.amount)] })?;
+        }
     }
     let (order, price) = payment.map_or((OrderId(1), 100), |it| (it.order, it.money.amount));
     book(d, order, d.pick([price, price / 2, -price, -price / 2])?)

@@ -55,3 +55,20 @@ fn one_statement_pays_all_events_and_lists_the_rest() {
     let refused = node.call("PUT", &format!("/v1/events/{}/policy", orders[0].0), policy).json();
     assert!(refused["detail"].as_str().unwrap().contains("QR-IBAN"));
 }
+
+#[test]
+fn late_statement_pays_an_expired_transfer_in_instalments() {
+    let node = TestNode::start();
+    let event = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", HALL)["event_id"].as_u64().unwrap();
+    node.admit_all(event);
+    node.put_on_sale(event);
+    let order = node.start_transfer_within(event, "1 s");
+    let transfer = || node.get(&format!("/v1/events/{event}/bank-transfers?search={order}"))["transfers"][0].take();
+    crate::admin::client::until("the hold expires", || (transfer()["state"] == "over").then_some(()));
+    let reference = transfer()["reference"].take();
+    for (row, outcome) in [("2026-09-03,10", json!({ "refund_due": 1 })), ("2026-09-04,20", json!({ "paid": 1 }))] {
+        let file = format!("Date,Amount,Reference\n{row},{reference}");
+        assert_eq!(node.post("/v1/bank/statements?organiser=Opera", &file)["counts"], outcome);
+    }
+    assert_eq!((transfer()["state"].take(), transfer()["received"].take()), (json!("paid"), json!(3_000)));
+}

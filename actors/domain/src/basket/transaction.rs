@@ -238,6 +238,7 @@ impl BasketWork {
             sale.sell_for_share(held, (link, new), &reference, payer, own.total, cx.changes);
         }
         sale.put_basket(basket, own, shares_email);
+        sale.forget_late_part(order);
         // After a loss of data, the exchange of this order may have been recapped before its purchase.
         sale.retry_lost_trade_ins(cx.changes);
         Ok(())

@@ -18,7 +18,7 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 /// The other holds outlast the first by this time, so that money which arrives at the last moment still finds them.
-const MARGIN_MS: u64 = 60_000;
+pub(super) const MARGIN_MS: u64 = 60_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum BasketUpdate {
@@ -30,9 +30,11 @@ pub enum BasketUpdate {
     Ended,
     /// The buyer wants to pay in another way, so the receiver keeps its seats for a checkout.
     Abandoned,
+    /// Like `Ended`, but a statement may still show that the transfer was booked in time.
+    Expired,
 }
 
-stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended, 4 Abandoned);
+stored!(BasketUpdate: 1 Paying { until_ms }, 2 Awaited { until_ms }, 3 Ended, 4 Abandoned, 5 Expired);
 
 impl Sale {
     /// Returns the holds that wait for a bank transfer to another event, each with its future order.
@@ -60,6 +62,7 @@ impl Sale {
         let update = match (payment.stage, payment.transfer()) {
             (Stage::Awaiting, None) => BasketUpdate::Paying { until_ms },
             (Stage::Awaiting, Some(_)) => BasketUpdate::Awaited { until_ms },
+            (Stage::Over, Some(_)) if payment.awaits_statement(self.now_ms) => BasketUpdate::Expired,
             (Stage::Over, Some(_)) if matches!(payment.wait(), WaitStage::Ended { .. }) => {
                 let has_hold = until_ms > 0 && self.has(Feature::AbandonedTransfers);
                 if has_hold { BasketUpdate::Abandoned } else { BasketUpdate::Ended }
@@ -131,8 +134,16 @@ impl Sale {
                     self.send_basket_update(basket.first(), basket, BasketUpdate::Ended);
                 }
             }
-            BasketUpdate::Ended => self.stop_waiting(basket, own, changes),
+            BasketUpdate::Ended => {
+                self.forget_late_part(basket.order);
+                self.stop_waiting(basket, own, changes);
+            }
+            BasketUpdate::Expired => {
+                self.remember_part(basket, own);
+                self.stop_waiting(basket, own, changes);
+            }
             BasketUpdate::Abandoned => {
+                self.forget_late_part(basket.order);
                 if self.awaited_basket(own.hold) == Some(basket.order)
                     && let Ok(held) = self.seating.check_hold(own.hold, basket.partner)
                 {
@@ -169,6 +180,7 @@ impl Sale {
         if until_ms > held.hold().deadline_ms {
             self.move_deadline(held, until_ms, changes);
         }
+        self.remember_part(basket, own);
         Ok(())
     }
 

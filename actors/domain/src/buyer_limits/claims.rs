@@ -6,7 +6,7 @@ use super::Inbox;
 use crate::bounds::PINNED_MS;
 use crate::hold::Hold;
 use crate::ids::{ChannelId, HoldId, OrderId, PartnerId};
-use crate::orders::{Deal, Payment, Stage};
+use crate::orders::{Deal, ExpiredHold, Payment, Stage};
 use crate::price::Price;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -160,6 +160,9 @@ impl Sale {
     fn unpaid_order_claim(&self, order: OrderId, hold: Option<HoldId>, partner: PartnerId) -> Option<Claim<'_>> {
         let held = hold.and_then(|id| self.seating.hold(id));
         let Some(payment) = self.payment(order) else {
+            if let Some(part) = self.late_part(order, self.now_ms).filter(|_| held.is_none()) {
+                return Some(self.expired_claim(order, part.channel, &part.expired_hold()));
+            }
             // The payment is about to start, or is in another event, unless the hold has moved on to another attempt.
             let held = held.filter(|it| it.partner == partner && self.orders.check_no_open_payment(it.id).is_ok());
             return Some(self.hold_claim(order, held?));
@@ -170,16 +173,20 @@ impl Sale {
             (Some(Deal::Resale { .. }), _) => {
                 payment.is_awaited_at(self.now_ms).then(|| Claim::resale(order, payment.channel))
             }
-            (_, Some(expired)) => Some(Claim {
-                tickets: self.seating.limit_usage(&expired.seats).tickets,
-                discounts: self.discounts_in(&expired.price, false),
-                standing: Standing::Expired,
-                ..Claim::resale(order, payment.channel)
-            }),
+            (_, Some(expired)) => Some(self.expired_claim(order, payment.channel, expired)),
             (_, None) => {
                 let held = held.filter(|it| payment.stage != Stage::Over || it.deadline_ms == PINNED_MS);
                 Some(self.hold_claim(order, held?))
             }
+        }
+    }
+
+    fn expired_claim(&self, order: OrderId, channel: ChannelId, expired: &ExpiredHold) -> Claim<'_> {
+        Claim {
+            tickets: self.seating.limit_usage(&expired.seats).tickets,
+            discounts: self.discounts_in(&expired.price, false),
+            standing: Standing::Expired,
+            ..Claim::resale(order, channel)
         }
     }
 

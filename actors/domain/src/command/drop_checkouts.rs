@@ -33,6 +33,9 @@ impl Sale {
         if self.payment(order).is_some_and(is_over) {
             self.change_payment(order, |it| it.lapsed = None);
         }
+        if self.late_part(order, self.now_ms).is_none() {
+            self.forget_late_part(order);
+        }
     }
 
     /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.
@@ -68,6 +71,7 @@ impl Sale {
             (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
             (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
             (Some(payment), _) => payment.stage != Stage::Awaiting,
+            (None, Some(_)) if self.late_part(order, now_ms).is_some() => false,
             (None, Some(_)) if self.is_announcing_cancellation() => false,
             (None, Some(hold)) => self.seating.hold(hold).is_none(),
             // A retry may still start the payment.

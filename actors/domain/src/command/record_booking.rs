@@ -2,8 +2,8 @@
 //!
 //! A *booking* is one line of a bank statement. Instalments add up in one unmatched charge, which takes the first
 //! booking's reference, and pays for the order once it reaches the price. Any excess becomes a separate charge that is
-//! owed back, as does money that arrives after the payment has ended. The exception is a booking of the whole price that
-//! the bank made in time, which buys the seats of the expired hold if they are still available.
+//! owed back, as does money that arrives after the payment has ended. The exception is the bookings that the bank made
+//! in time. Once they reach the price, they buy the seats of the expired hold if those are still available.
 
 use super::service::check_len;
 use crate::after_sale::SlowPaymentStage;
@@ -17,7 +17,7 @@ use crate::price::ShortString;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
-const BOOKINGS_MAX: usize = 60;
+pub(super) const BOOKINGS_MAX: usize = 60;
 
 impl Payment {
     /// Returns whether money from this provider is a booking for this payment's bank transfer.
@@ -37,6 +37,19 @@ impl Payment {
         })?;
         let name = ChargeName { provider: self.provider, reference: charge.reference.clone() };
         Some((name, charge.money))
+    }
+
+    /// Works like `instalments` for an expired hold. They are owed back, but count again until any of that is paid.
+    pub(crate) fn late_instalments(&self) -> Option<(ChargeName, Money)> {
+        self.lapsed.as_ref()?;
+        let owed = || {
+            let reference = self.details.as_ref()?.owed_instalments.clone()?;
+            let charge = self.charges.iter().find(|it| it.reference == reference && it.elsewhere.is_none())?;
+            let is_untouched = charge.owed() == charge.money.amount && charge.dispute().is_none();
+            let name = ChargeName { provider: self.provider, reference };
+            (is_untouched && charge.money.amount < self.money.amount).then_some((name, charge.money))
+        };
+        self.instalments().or_else(owed)
     }
 }
 
@@ -81,21 +94,27 @@ impl Sale {
             reference: excess_name.filter(|it| !used.contains(&it)).ok_or(Rejection::UnknownPayment)?,
         };
         let money_of = |amount| Money { amount, ..money };
-        let (first, before) = payment.instalments().unwrap_or((name.clone(), money_of(0)));
+        let late = payment.late_instalments();
+        let (first, before) = late.clone().or_else(|| payment.instalments()).unwrap_or((name.clone(), money_of(0)));
         let total = before.amount.saturating_add(money.amount);
         let excess = total.saturating_sub(payment.money.amount);
 
         let mut seats = SeatRuns::default();
         let was_in_time = payment.awaits_statement(self.now_ms) && booked_on.is_some_and(|day| payment.is_in_time(day));
-        let can_pay = payment.is_processing() || was_in_time && money.amount >= payment.money.amount;
-        if !can_pay {
+        if !payment.is_processing() && !was_in_time {
             // No seats are waiting for this money any more.
             self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
+        } else if excess < 0 && was_in_time {
+            self.owe_instalments(order, &first, money_of(total));
         } else if excess < 0 {
             let instalments = (money_of(total), ChargeDisposition::Unmatched);
             self.store_unused_charge(order, &first, instalments);
             self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
+            if let Some(expired) = payment.lapsed.as_ref().filter(|_| late.is_some()) {
+                self.await_shared(payment.hold, &expired.price)?;
+                self.store_unused_charge(order, &first, (before, ChargeDisposition::Unmatched));
+            }
             let done = self.apply_charge(order, &first, payment.money, false, changes)?;
             seats = done.seats;
             if excess > 0 {
@@ -109,6 +128,16 @@ impl Sale {
             }
         });
         Ok(self.done(0, seats))
+    }
+
+    /// Owes back the instalments of a transfer that is no longer awaited.
+    pub(crate) fn owe_instalments(&mut self, order: OrderId, name: &ChargeName, money: Money) {
+        self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
+        self.change_payment(order, |payment| {
+            if let Some(details) = payment.details.as_mut().filter(|it| it.counts_booking_day) {
+                details.owed_instalments = Some(name.reference.clone());
+            }
+        });
     }
 
     /// Adds or replaces a charge that does not pay for its order, and posts the difference to the ledger as stray

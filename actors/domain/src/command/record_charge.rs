@@ -11,6 +11,7 @@ use super::make_deal::CheckedDeal;
 use crate::change::Change;
 use crate::digest::mix;
 use crate::features::Feature;
+use crate::hold::Hold;
 use crate::ids::OrderId;
 use crate::ledger::{Account, Cause};
 use crate::orders::{ChargeDisposition, ChargeMatch, ChargeName, Deal, ExpiredHold, Money, Payment};
@@ -106,6 +107,8 @@ impl Sale {
             {
                 Err(ChargeDisposition::Owed)
             }
+            // `ReopenTransfer` has not got the other events or the voucher back.
+            (ChargeMatch::Late(_), Some(payment)) if payment.deal.is_some() => Err(ChargeDisposition::Owed),
             (ChargeMatch::Late(expired), Some(payment)) => {
                 self.await_shared(payment.hold, &expired.price)?;
                 let held = self.restore_hold(payment, &expired, changes);
@@ -171,15 +174,26 @@ impl Sale {
         expired: &ExpiredHold,
         changes: &mut Vec<Change>,
     ) -> Option<CheckedHold> {
+        let hold = self.transient_hold(payment.hold, payment.buyer, payment.partner, payment.channel);
+        self.restore_as(&hold, expired, changes)
+    }
+
+    /// Works like `restore_hold`. `hold` has the ID and the owner.
+    pub(crate) fn restore_as(
+        &mut self,
+        hold: &Hold,
+        expired: &ExpiredHold,
+        changes: &mut Vec<Change>,
+    ) -> Option<CheckedHold> {
         let on_sale = self.check_places_on_sale(SaleAction::Purchase, &expired.seats, Some(&expired.price));
-        if on_sale.is_err() || self.seating.hold(payment.hold).is_some() {
+        if on_sale.is_err() || self.seating.hold(hold.id).is_some() {
             return None;
         }
-        let (buyer, partner, channel) = (payment.buyer, payment.partner, payment.channel);
+        let (buyer, partner, channel) = (hold.buyer, hold.partner, hold.channel);
         let owner = self.seating.buyer(partner, buyer);
         let price = self.orders.prices()?.check_late(&expired.price, owner)?;
-        self.check_member_price(payment.hold, price.get()).ok()?;
-        self.reserve_shared(payment.hold, price.get()).ok()?;
+        self.check_member_price(hold.id, price.get()).ok()?;
+        self.reserve_shared(hold.id, price.get()).ok()?;
         self.check_sellable(&expired.seats, &[], channel).ok()?;
         // The inventory may have changed while nothing was held.
         if self.seating.tickets_in(&expired.seats) as usize != expired.price.tickets.len() {
@@ -189,13 +203,12 @@ impl Sale {
         let count = usage.tickets;
         let limits = self.seating.check_limits(partner, buyer, channel, usage);
         limits.ok()?;
-        let hold = self.transient_hold(payment.hold, buyer, partner, channel);
         let exact = self.exact_seats(&expired.seats);
         self.check_pass(&exact.to_request(&hold), partner, count).ok()?;
-        let held = self.hold_exact_seats(hold, &expired.seats, None, changes).ok()?;
+        let held = self.hold_exact_seats(hold.clone(), &expired.seats, None, changes).ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {
-            prices.reserve_late(price, payment.hold, owner);
+            prices.reserve_late(price, hold.id, owner);
         }
         self.spend_pass(buyer, partner, None, count);
         Some(held)

@@ -546,6 +546,9 @@ with_organiser_commands! {
     231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>
         { event: SaleId, basket: Arc<crate::basket::Basket>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_basket(partner, *event, basket, *provider, changes);
+    233 ReopenTransfer "reopen_transfer" Operator Neither Repeated Other 5 =>
+        { order: OrderId, bookings: Vec<(u32, i64)> }
+        seasons: Ok(()), apply: sale.reopen_transfer(*order, bookings, changes);
     235 AttachReferral "attach_referral" Partner Neither Repeated Other 4 =>
         { hold: HoldId, code: String }
         seasons: Ok(()), apply: sale.attach_referral(partner, *hold, code);

@@ -90,6 +90,21 @@ impl Sale {
         Err(rejection)
     }
 
+    /// Succeeds if a restored hold has the reservation that it had before it expired. Otherwise it asks for that.
+    pub(crate) fn reserve_gift_card_again(
+        &mut self,
+        hold: HoldId,
+        order: OrderId,
+        card: Option<(CardKey, i64)>,
+    ) -> Result<(), Rejection> {
+        let Some((key, amount)) = card else {
+            return Ok(());
+        };
+        self.gift_cards().ok_or(Rejection::UnknownVoucher)?;
+        self.check_protocol_capacity()?;
+        self.request_gift_reservation((order, key), Some(hold), amount)
+    }
+
     /// Reserves the whole value of the cards whose purchase is to be refunded.
     pub(crate) fn reserve_refunded_cards(&mut self, removal: &Removal) -> Result<(), Rejection> {
         let cards = removal.tickets.iter().filter_map(|it| self.sold_card_id(it));

@@ -401,9 +401,9 @@ impl Payments {
         };
         self.update(order, |payment| {
             payment.stage = Stage::Over;
-            // Only a plain purchase can be completed late, not a deal such as an exchange.
+            // A deal such as an exchange cannot be completed late, unless `ReopenTransfer` can await it again.
             payment.lapsed = price
-                .filter(|_| payment.deal.is_none())
+                .filter(|_| payment.deal.is_none() || payment.counts_booking_day())
                 .map(|price| Box::new(ExpiredHold { seats: hold.seats.clone(), price }));
         });
     }

@@ -10,7 +10,7 @@ use crate::change::Change;
 use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::OrderId;
-use crate::orders::{BankTransfer, ChargeDisposition, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage};
+use crate::orders::{BankTransfer, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage};
 use crate::policy::{BankAccount, BankTransferPolicy};
 use crate::price::ShortString;
 use crate::rejection::Rejection;
@@ -146,6 +146,7 @@ impl Sale {
         };
         let mut details = details(until_ms, Some(transfer));
         details.counts_booking_day = self.has(Feature::BookingDays);
+        details.gift_card = self.reserved_gift_card(hold.id, order).filter(|_| details.counts_booking_day);
         Ok(Some(details))
     }
 
@@ -190,7 +191,7 @@ impl Sale {
             return self.end_wait(order, None);
         }
         // No more money can arrive, so the expired hold's seats and price need not be remembered.
-        if !payment.is_open && payment.lapsed.is_some() {
+        if !payment.is_open && payment.lapsed.is_some() && !payment.awaits_instalment(self.now_ms) {
             return self.change_payment(order, |payment| payment.lapsed = None);
         }
         // The rest applies only if this report ended the processing without paying the order.
@@ -277,7 +278,7 @@ impl Sale {
             return;
         };
         if let Some((name, money)) = payment.instalments() {
-            self.store_unused_charge(order, &name, (money, ChargeDisposition::Owed));
+            self.owe_instalments(order, &name, money);
         }
         self.set_wait(order, WaitStage::Ended { at_ms: self.now_ms });
         self.announce_basket_payment(order);

@@ -196,6 +196,10 @@ impl Sale {
                 Service::HoldAtCounter { hold, cart, .. } | Service::HoldForOrder { hold, cart, .. } => {
                     Some(cart.replaces.filter(|id| self.seating.hold(*id).is_some()).unwrap_or(*hold))
                 }
+                Service::ReopenTransfer { order, .. } => self
+                    .payment(*order)
+                    .map(|it| it.hold)
+                    .or_else(|| Some(self.late_part(*order, self.now_ms)?.own.hold)),
                 Service::NotePayment { order, .. } => Some(self.payment(*order)?.hold),
                 _ => None,
             },

@@ -175,14 +175,44 @@ fn ended_transfer_releases_every_hold() {
         |sim| sim.apply_ok(0, Service::CancelEvent),
         |sim| sim.apply_ok(2, Service::CancelEvent),
     ];
-    for end in endings {
+    for (number, end) in endings.into_iter().enumerate() {
         let mut sim = started(PRICES, Payment::BANK_TRANSFER);
         end(&mut sim);
         sim.finish();
         sim.apply_ok(0, Service::SweepOrders);
         sim.finish();
         assert!(sim.sales.iter().all(|it| it.holds().count() == 0));
-        assert_eq!(sim.payment_state(), PaymentState::Over);
+        // After an expiry, a statement may still show that the buyer paid in time.
+        assert_eq!(sim.payment_state(), if number == 0 { PaymentState::Closing } else { PaymentState::Over });
+    }
+}
+
+#[test]
+fn expired_basket_is_bought_whole_or_not_at_all_if_it_was_paid_in_time() {
+    // The last event may have closed, and the first may hear of the expiry before or after the others.
+    for (is_closed, late_ms) in [(false, 0), (false, 3 * DAY_MS), (true, 3 * DAY_MS)] {
+        let mut sim = started(PRICES, Payment::BANK_TRANSFER);
+        let bookings = vec![((sim.now_ms / DAY_MS) as u32, TOTAL)];
+        sim.advance(7 * DAY_MS + late_ms);
+        sim.apply_ok(0, Service::SweepOrders);
+        sim.finish();
+        (0..EVENTS).for_each(|event| sim.fail_over(event));
+        if is_closed {
+            sim.apply_ok(2, Command::CloseSale);
+        }
+        for event in (0..EVENTS).flat_map(|event| [event; 2]) {
+            let reopened = sim.apply(event, Service::ReopenTransfer { order: ORDER, bookings: bookings.clone() });
+            assert_eq!(reopened.is_err(), is_closed && event == 2);
+        }
+        let provider = ShortString::new(Payment::BANK_TRANSFER).unwrap();
+        let charge = Box::new(ChargeName { provider, ..charge_name() });
+        sim.apply_ok(
+            0,
+            Command::RecordCharge { order: ORDER, charge, money: Money::new("EUR", TOTAL), is_open: false },
+        );
+        sim.finish();
+        assert_eq!(sim.orders(), [(!is_closed).then_some(Paid); EVENTS]);
+        assert_eq!(sim.sales[0].payment(ORDER).unwrap().received(), if is_closed { 0 } else { TOTAL });
     }
 }
 

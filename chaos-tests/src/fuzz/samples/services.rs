@@ -345,6 +345,10 @@ pub(super) fn holders() -> [Service; 3] {
     [Service::RecordHolders { holdings }, Service::SetSellers { sellers }, Service::AdmitLostHold { hold_key: 5 }]
 }
 
+pub(super) fn late_transfer() -> [Service; 1] {
+    [Service::ReopenTransfer { order: onsale_domain::ids::OrderId(5), bookings: vec![(1, 2)] }]
+}
+
 pub(super) fn attendance() -> [Service; 2] {
     let (ticket, scan) = (TicketNumber { order: 1, place: 2 }, Some((7, "a".into())));
     [Service::UndoScan { ticket, scan }, Service::CheckOut { tickets: vec![ticket] }]

@@ -51,6 +51,10 @@ fn buy_basket(d: &Draw<'_>) -> Option<()> {
         let (event, basket) = (part.event, Arc::clone(&basket));
         d.at(event)?.send(Service::PayBasket { event, basket, provider })?;
     }
+    if is_transfer && d.at(basket.first())?.sale.has(Feature::BookingDays) {
+        // This changes nothing while the transfer is awaited.
+        d.at(basket.first())?.send(Service::ReopenTransfer { order, bookings: Vec::new() })?;
+    }
     if d.one_in(5) {
         let part = d.pick(&basket.parts)?;
         d.at(part.event)?.send(Command::ReleaseHold { hold: part.hold })?;

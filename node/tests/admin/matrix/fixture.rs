@@ -248,9 +248,15 @@ impl TestNode {
 
     /// Starts a payment by bank transfer, and returns the ID of its order.
     pub fn start_transfer(&self, event_id: u64) -> String {
-        let policy =
-            "[bank_transfer]\naccount_holder = 'Opera'\niban = 'DE89370400440532013000'\npay_within = '7 days'";
-        self.put(&format!("/v1/events/{event_id}/policy"), policy);
+        self.start_transfer_within(event_id, "7 days")
+    }
+
+    pub fn start_transfer_within(&self, event_id: u64, time: &str) -> String {
+        let account = "account_holder = 'Opera'\niban = 'DE89370400440532013000'";
+        self.put(
+            &format!("/v1/events/{event_id}/policy"),
+            &format!("[bank_transfer]\n{account}\npay_within = '{time}'"),
+        );
         let payment = pb::StartPaymentRequest {
             event_id,
             idempotency_key: id(),

@@ -25,6 +25,10 @@ pub struct PaymentDetails {
     pub refusal: String,
     /// A bank transfer that is recorded after its hold has expired counts if the bank booked it in time.
     pub counts_booking_day: bool,
+    /// The gift card that pays the rest of a bank transfer's hold, with its amount.
+    pub gift_card: Option<(u128, i64)>,
+    /// The charge with the instalments that were booked in time, once they are owed back.
+    pub owed_instalments: Option<PaymentReference>,
     /// The money is on its way.
     pub is_pending: bool,
     /// A pending payment keeps the seats until this time. 0 if the organiser does not wait for slow payments.
@@ -59,7 +63,7 @@ pub struct BankTransfer {
     pub bookings: Vec<(PaymentReference, i64)>,
 }
 
-stored!(PaymentDetails: refusal [530: 1 counts_booking_day] is_pending keep_until_ms wait transfer);
+stored!(PaymentDetails: refusal [530: 1 counts_booking_day, 2 gift_card, 3 owed_instalments] is_pending keep_until_ms wait transfer);
 stored!(WaitStage: 1 NotStarted, 2 Running { remind_at_ms }, 3 Ended { at_ms });
 stored!(BankTransfer: account reference due_ms bookings);
 
@@ -123,12 +127,18 @@ impl Payment {
             && now_ms < self.keep_until_ms().saturating_add(LATE_PAYMENT_MS)
     }
 
+    /// Returns whether a statement is awaited, and the bookings so far are less than the price.
+    pub(crate) fn awaits_instalment(&self, now_ms: u64) -> bool {
+        let bookings = self.transfer().into_iter().flat_map(|it| &it.bookings);
+        self.awaits_statement(now_ms) && sum(bookings.map(|(_, amount)| *amount)) < self.money.amount
+    }
+
     /// Returns whether a day, counted from 1970, had begun in any time zone while the seats were kept.
     pub(crate) fn is_in_time(&self, booked_on: u32) -> bool {
         u64::from(booked_on).saturating_mul(DAY_MS) <= self.keep_until_ms().saturating_add(ZONE_AHEAD_MS)
     }
 
-    pub(super) fn counts_booking_day(&self) -> bool {
+    pub(crate) fn counts_booking_day(&self) -> bool {
         self.details.as_ref().is_some_and(|it| it.counts_booking_day)
     }
 

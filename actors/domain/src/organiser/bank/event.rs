@@ -1,8 +1,8 @@
 //! What the bank book needs to know about an event's transfers.
 
 use crate::exchange::queries::EventQuery;
-use crate::ids::OrderId;
-use crate::orders::{Charge, Money, Payment, Stage};
+use crate::ids::{OrderId, SaleId};
+use crate::orders::{Charge, Deal, Money, Payment, Stage};
 use crate::price::sum;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -20,9 +20,11 @@ pub struct Transfer {
     pub held: Vec<Money>,
     /// The credits, and the refunds and reversals as negative amounts, each with its name.
     pub entries: Vec<(String, Money)>,
+    /// Set if its hold has expired and `ReopenTransfer` may restore it: the other events of its basket.
+    pub expired_with: Option<Vec<SaleId>>,
 }
 
-stored!(Transfer: reference price is_awaited is_paid received held entries);
+stored!(Transfer: [635: 1 expired_with] reference price is_awaited is_paid received held entries);
 
 impl Charge {
     /// Returns the part that was neither refunded nor taken back.
@@ -57,9 +59,10 @@ impl Transfer {
             price,
             is_awaited: payment.is_processing(),
             is_paid: payment.stage == Stage::Paid,
-            received: payment.received(),
+            received: payment.received().max(payment.late_instalments().map_or(0, |(_, money)| money.amount)),
             held,
             entries,
+            expired_with: (payment.lapsed.is_some() && payment.counts_booking_day()).then(|| other_events(payment)),
         })
     }
 
@@ -69,6 +72,13 @@ impl Transfer {
 
     pub fn held_in(&self, currency: [u8; 3]) -> i64 {
         sum(self.held.iter().filter(|it| it.currency == currency).map(|it| it.amount))
+    }
+}
+
+fn other_events(payment: &Payment) -> Vec<SaleId> {
+    match payment.deal.as_deref() {
+        Some(Deal::AcrossEvents { parts }) => parts.iter().skip(1).map(|(event, _)| *event).collect(),
+        _ => Vec::new(),
     }
 }
 

@@ -134,6 +134,75 @@ fn transfer_counts_by_its_booking_day() {
     }
 }
 
+/// Uploads a line, counted in days from the checkout, as the node does.
+fn upload(shop: &mut Shop, order: OrderId, (day, amount): (u64, i64), reopens: bool) {
+    let day = payment(shop, order).asked_at_ms / DAY_MS + day;
+    for _ in 0..if reopens { 2 } else { 0 } {
+        let _refused = shop.apply(Service::ReopenTransfer { order, bookings: vec![(day as u32, amount)] });
+    }
+    // Each line comes from another book, so that all are new to the event.
+    let name = shop.next_id().to_string();
+    let (mut organiser, id) = (Sale::named_organiser(&name, 1).unwrap(), SaleId::of_organiser(&name, 0));
+    organiser.raise_level(crate::policy::shop::NEWEST_LEVEL);
+    let shares = vec![Share { order: (EVENT, order), name, amount }];
+    let bookings = vec![Booking { day: day as i64, money: euros(amount), shares, ..Booking::default() }.into()];
+    apply(&mut organiser, Service::WriteBookings { version: 0, bookings, texts: Default::default() });
+    shop.run(organiser.next_batch(id, EVENT).delivery());
+}
+
+#[test]
+fn instalments_count_by_their_booking_days() {
+    // The first 10.00 are recorded while the seats are kept, and the lines after that.
+    for (lines, is_paid_back, expected) in [
+        (&[(7, PRICE - 1_000)][..], false, (true, 0)),
+        (&[(6, 500), (7, PRICE - 1_495)], false, (true, 5)),
+        (&[(10, 500), (7, PRICE - 1_000)], false, (true, 500)),
+        (&[(7, 500)], false, (false, 1_500)),
+        (&[(10, PRICE - 1_000)], false, (false, PRICE)),
+        (&[(7, PRICE - 1_000)], true, (false, PRICE - 1_000)),
+    ] {
+        for reopens in [false, true] {
+            let (mut shop, _, order) = checkout(POLICY, TRANSFER);
+            receive(&mut shop, order, "first", euros(1_000));
+            let (charge, _) = payment(&shop, order).instalments().unwrap();
+            advance(&mut shop, 10);
+            if is_paid_back {
+                let reference = "back".into();
+                shop.run(Service::RecordManualRefund {
+                    order,
+                    charge,
+                    amount: 0,
+                    reference,
+                    at_provider: false,
+                    force: false,
+                });
+            }
+            lines.iter().for_each(|line| upload(&mut shop, order, *line, reopens));
+            assert_eq!(tickets_and_refund(&shop, order), expected, "{lines:?} {reopens}");
+        }
+    }
+}
+
+#[test]
+fn transfer_beside_a_voucher_counts_by_its_booking_day_unless_that_was_spent() {
+    for is_spent in [false, true] {
+        let (mut shop, deal) = (Shop::new(POLICY), Deal::Voucher { key: 7 });
+        let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+        shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
+        let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
+        let payer = Payer::Provider { provider: short_string(TRANSFER) };
+        shop.run(Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(1), deal: deal.clone(), payer } });
+        advance(&mut shop, 10);
+        if is_spent {
+            let other = shop.deal(deal, 0).unwrap();
+            shop.pay(other);
+        }
+        upload(&mut shop, order, (7, PRICE - 500), true);
+        assert_eq!(tickets_and_refund(&shop, order), if is_spent { (false, PRICE - 500) } else { (true, 0) });
+        assert_eq!(shop.sale.spendable(7), 0);
+    }
+}
+
 #[test]
 fn grace_period_is_on_unless_it_is_turned_off() {
     for (terms, days) in [("'7 days'", 3), ("'2 days'", 2), ("'44 days'", 1), ("'7 days', grace = '0 s'", 0)] {

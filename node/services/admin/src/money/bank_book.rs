@@ -198,6 +198,7 @@ impl<'a> Book<'a> {
             for (booking, text) in named.iter().zip(texts) {
                 open.extend(booking.as_ref().filter(|it| it.reason().is_some()).map(|it| (it.id, text.clone())));
             }
+            self.reopen_expired(&changes, transfers).boxed().await?;
             match self.write(version, &changes, open).boxed().await {
                 Err(Refusal::Problem(it)) if it.reason == Problem::rejected(CHANGED).reason => {
                     continue;
@@ -210,6 +211,39 @@ impl<'a> Book<'a> {
         }
         let reason = "others are changing the bank book. Try again: nothing is recorded twice";
         Err(Problem::new(Reason::Busy, reason).into())
+    }
+
+    /// Has the events hold the seats of expired transfers again, if the new bookings pay for them in time.
+    async fn reopen_expired(&self, changes: &[Arc<Booking>], transfers: &Transfers) -> Answer<()> {
+        let mut by_order = BTreeMap::<EventOrder, (Vec<SaleId>, Vec<(u32, i64)>)>::new();
+        for booking in changes.iter().filter(|_| self.is_stored) {
+            for share in booking.counted_shares().iter().filter(|it| it.amount > 0) {
+                if let Some(transfer) = transfers.get(&share.order)
+                    && let (Some(others), Ok(day)) = (&transfer.expired_with, u32::try_from(booking.day))
+                    && transfer.price.currency == booking.money.currency
+                    && !transfer.has(&share.name)
+                {
+                    let (_, credits) = by_order.entry(share.order).or_insert_with(|| (others.clone(), Vec::new()));
+                    credits.push((day, share.amount));
+                }
+            }
+        }
+        let work = by_order.into_iter().map(|(order, (others, credits))| self.reopen(order, others, credits).boxed());
+        stream::iter(Vec::from_iter(work)).buffered(CALLS_AT_ONCE).try_collect().await
+    }
+
+    async fn reopen(&self, (first, order): EventOrder, others: Vec<SaleId>, bookings: Vec<(u32, i64)>) -> Answer<()> {
+        let events = Vec::from_iter([first].into_iter().chain(others).flat_map(|event| [event; 2]));
+        for event in events {
+            let command = Service::ReopenTransfer { order, bookings: bookings.clone() };
+            match self.admin.run_service(event.0, IdempotencyKey(0), command).await {
+                Ok(_) => {}
+                // The money is late, or something that it paid for is gone. It is then owed back.
+                Err(Refusal::Problem(problem)) if problem.status < 500 => break,
+                Err(refusal) => return Err(refusal),
+            }
+        }
+        Ok(())
     }
 
     async fn write(&self, mut version: u64, changes: &[Arc<Booking>], mut texts: BTreeMap<u128, String>) -> Answer<()> {

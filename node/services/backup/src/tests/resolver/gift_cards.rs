@@ -115,6 +115,40 @@ impl Theatre {
 }
 
 #[test]
+fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
+    use onsale_domain::policy::{BankTransferPolicy, Policy};
+
+    for is_spent in [false, true] {
+        let mut theatre = Theatre::with_card();
+        let bank_transfer = Some(BankTransferPolicy { within_ms: 60_000, ..BankTransferPolicy::default() });
+        theatre
+            .send(2, Service::SetPolicy { policy: Arc::new(Policy { bank_transfer, ..Policy::default() }) })
+            .unwrap();
+        theatre.send(2, hold(2, 0)).unwrap();
+        let (hold, order, card) = (HoldId(2), OrderId(2), theatre.card);
+        theatre
+            .send(2, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 25 })
+            .unwrap();
+        let provider = ShortString::new(onsale_domain::Payment::BANK_TRANSFER).unwrap();
+        let (deal, payer) = (Deal::Voucher { key: card }, Payer::Provider { provider });
+        theatre.send(2, Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(0), deal, payer } }).unwrap();
+        advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
+        theatre.send(2, Command::ExpireHolds).unwrap();
+        if is_spent {
+            theatre.spend(3, 30).unwrap();
+        }
+
+        let reopen = || Service::ReopenTransfer { order, bookings: vec![(0, 5)] };
+        theatre.send(2, reopen()).unwrap();
+        assert_eq!(theatre.send(2, reopen()).is_err(), is_spent);
+        let (charge, money) = (Box::new(ChargeName { provider, ..*charge() }), Money::new("EUR", 5));
+        theatre.send(2, Command::RecordCharge { order, charge, money, is_open: false }).unwrap();
+        assert_eq!(paid(&theatre.sales), if is_spent { [1, 3] } else { [1, 2] });
+        assert_eq!(theatre.available(), if is_spent { 20 } else { 25 });
+    }
+}
+
+#[test]
 fn reservation_keeps_others_out_until_its_hold_expires() {
     let mut theatre = Theatre::with_card();
     theatre.spend(2, 25).unwrap();
