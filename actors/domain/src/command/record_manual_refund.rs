@@ -5,6 +5,7 @@ use super::record_outside_refund::ENTRIES_MAX;
 use super::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
+use crate::features::Feature;
 use crate::ids::OrderId;
 use crate::orders::{ChargeName, OutsideKind, OutsideRefund, Payment};
 use crate::price::sum;
@@ -13,8 +14,7 @@ use crate::sale::Sale;
 
 impl Sale {
     /// An `amount` of 0 means all that is due. Without `force`, other funds cover only unmatched money (which pays for
-    /// no order) and stopped refunds (which the provider has refused), because the provider is still being asked for
-    /// the rest.
+    /// no order) and the refunds that the provider has refused for good, because it may still pay the rest.
     pub(super) fn record_manual_refund(
         &mut self,
         (order, name): (OrderId, &ChargeName),
@@ -23,6 +23,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         check_texts([reference])?;
+        let needs_refusal = self.has(Feature::UnconfirmedRefunds);
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         // A bank transfer has no provider, so staff always refund it from other funds.
         let is_transfer = name.provider.is(Payment::BANK_TRANSFER);
@@ -45,7 +46,8 @@ impl Sale {
         if at_provider && !force && outside.reported() > 0 {
             return Err(Rejection::AmountNotAllowed { most: 0 });
         }
-        let stopped = sum(charge.stopped_refunds().map(|(refund, _)| refund.amount));
+        let refused = charge.stopped_refunds().filter(|(_, stop)| !(needs_refusal && stop.has_timed_out));
+        let stopped = sum(refused.map(|(refund, _)| refund.amount));
         let due = charge.unmatched().saturating_add(if force || at_provider { charge.owed() } else { stopped });
         // A provider can refund all that is left of the charge. Other funds may only cover what is due.
         // Example: a charge of 100, with 20 refunded and 30 lost in a dispute, has 50 left.
@@ -67,7 +69,7 @@ impl Sale {
             return self.record_outside_refund(order, name, &refund, changes);
         }
         let now_ms = self.now_ms;
-        self.change_charge(order, index, |charge| charge.pay_manually(refund, now_ms));
+        self.change_charge(order, index, |charge| charge.pay_manually(refund, needs_refusal, now_ms));
         self.mark_order_changed(order);
         self.notify(order, OutboxTopic::PaymentChanged);
         no_seats()

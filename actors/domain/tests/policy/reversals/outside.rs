@@ -352,3 +352,25 @@ fn refund_that_fails_after_completing_keeps_the_reason() {
     let (_, stopped) = charge.stopped_refunds().next().unwrap();
     assert_eq!(stopped.reason, "expired card");
 }
+
+#[test]
+fn refund_that_the_provider_may_hold_is_not_paid_in_another_way() {
+    let (mut shop, order) = paid_order();
+    goodwill(&mut shop, order, 3_000).unwrap();
+    // The key has expired, so the provider does not say whether the first request reached it.
+    for days in [0, 7] {
+        shop.now_ms += days * crate::policy::shop::DAY_MS;
+        let (reason, request_id) = ("expired key".into(), String::new());
+        shop.run(Service::DelayRefund { order, charge: *charge(), number: 0, reason, request_id });
+    }
+    assert_eq!(refunds_due(&shop), []);
+    assert_eq!(record_manual(&mut shop, order, 3_000, false), Err(Rejection::AmountNotAllowed { most: 0 }));
+
+    // Money that staff pay settles the refund that was refused for good, and the other one is retried under its number.
+    goodwill(&mut shop, order, 4_000).unwrap();
+    refuse(&mut shop, order);
+    record_manual(&mut shop, order, 3_000, false).unwrap();
+    retry(&mut shop, order).unwrap();
+    assert!(refunds_due(&shop).contains(&(0, 3_000)), "{:?}", refunds_due(&shop));
+    assert_eq!(shop.owed(order), 4_000);
+}

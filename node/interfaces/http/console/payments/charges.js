@@ -57,7 +57,7 @@ export function readAmount(typed, tariff) {
  * @param {(refund: Omit<Api["ManualRefundInput"], "charge">, key: string) => Promise<unknown>} write
  */
 function openRecordRefundDialog(tariff, charge, write) {
-  const stopped = charge.stopped_refunds.reduce((sum, { amount }) => sum + amount, 0);
+  const stopped = charge.stopped_refunds.reduce((sum, one) => sum + (one.is_unconfirmed ? 0 : one.amount), 0);
   const isTransfer = charge.provider === "bank_transfer";
   formDialog(
     t("payments.record"),
@@ -123,7 +123,7 @@ export function chargeItem({ path, href, zone, rest: openOrderId, may, reload },
    */
   const refusalNotice = (kind, refund) =>
     callout(
-      kind === "stopped" ? "bad" : "warn",
+      kind === "delayed" ? "warn" : "bad",
       h("p", {}, t(`payments.${kind}`, { amount: amount(refund.amount), time: time(refund.at_ms, zone, "day") })),
       h("p", {}, h("code", {}, refund.reason)),
       refund.request_id && h("p", {}, t("payments.request"), " ", h("code", {}, refund.request_id)),
@@ -161,7 +161,7 @@ export function chargeItem({ path, href, zone, rest: openOrderId, may, reload },
           link(t("payments.byHand.find"), `${href}/payments?search=${payment.order_id}`),
         )
       : [
-          charge.stopped_refunds.map((one) => refusalNotice("stopped", one)),
+          charge.stopped_refunds.map((one) => refusalNotice(one.is_unconfirmed ? "unconfirmed" : "stopped", one)),
           charge.delayed_refunds.map((one) => refusalNotice("delayed", one)),
         ],
     charge.other_refunds.map((one) =>

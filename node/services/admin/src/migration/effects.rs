@@ -68,6 +68,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],
         RefundPayees => vec![],
+        UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
         AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 

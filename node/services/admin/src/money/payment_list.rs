@@ -74,6 +74,7 @@ fn charge(payment: &Payment, charge: &Charge) -> responses::Charge {
             reason: stop.reason.clone(),
             request_id: stop.request_id.clone(),
             at_ms: stop.at_ms,
+            is_unconfirmed: stop.has_timed_out,
         }))
     };
     let outside = charge.outside_refunds();

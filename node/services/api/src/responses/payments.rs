@@ -76,6 +76,9 @@ pub struct RefusedRefund {
     pub request_id: String,
     /// The time of the first refusal.
     pub at_ms: u64,
+    /// It stopped without a final refusal, so the provider may have received it and may still pay it.
+    #[serde(default)]
+    pub is_unconfirmed: bool,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]

@@ -117,8 +117,8 @@ impl Charge {
     }
 
     /// Deducts a manual payment from the owed refunds, stopped ones first. The rest of a partly paid refund is stopped
-    /// too.
-    pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, at_ms: u64) {
+    /// too. With `unconfirmed_last`, those that were refused for good come before the other stopped ones.
+    pub(crate) fn pay_manually(&mut self, paid: OutsideRefund, unconfirmed_last: bool, at_ms: u64) {
         // Money that pays for no order first becomes an owed refund, from which the payment can be deducted.
         if self.unmatched() > 0 {
             self.disposition = ChargeDisposition::Owed;
@@ -127,7 +127,8 @@ impl Charge {
         let mut left = paid.amount;
         let mut owed = Vec::from_iter(self.refunds().filter(|it| !it.is_done));
         // Stopped refunds sort first, and among equals, one of exactly the paid amount.
-        owed.sort_by_key(|it| (!self.is_stopped(it), it.amount != left));
+        let is_unconfirmed = |it: &Refund| unconfirmed_last && self.stop_of(it).is_some_and(|stop| stop.has_timed_out);
+        owed.sort_by_key(|it| (!self.is_stopped(it), is_unconfirmed(it), it.amount != left));
         for refund in owed {
             if left > 0 {
                 let stop = self.take_stop(refund.number).filter(|it| !it.is_temporary).unwrap_or_else(|| RefundStop {

@@ -32,7 +32,7 @@ pub struct ManualRefund {
     /// The ID of the transfer or refund, without personal data. The same reference is recorded only once.
     #[serde(default)]
     pub reference: String,
-    /// Records the refund although the provider is still asked for it, or the charge is disputed.
+    /// Records the refund although the provider may still pay it, or the charge is disputed.
     #[serde(default)]
     pub force: bool,
 }
@@ -40,7 +40,7 @@ pub struct ManualRefund {
 #[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ManualRefundMethod {
-    /// From your own funds, such as a bank account.
+    /// From your own funds, such as a bank account. Send the money only once the record is accepted.
     Bank,
     /// In the provider's dashboard.
     Provider,
