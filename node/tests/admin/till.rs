@@ -174,7 +174,8 @@ fn session_counts_the_cash_of_its_clerks_across_events() {
     // A till that is not in test mode does not count sales of test events.
     let real = ann.open_till(json!({ "currency": "EUR", "float": 0 }));
     ann.sell(first, "cash", "");
-    assert_eq!(ann.get(&till)["expected"], 9_100);
+    let closed = ann.get(&till);
+    assert_eq!((&closed["expected"], &closed["after_closing"]), (&json!(9_100), &json!([])));
     let report = ann.get(&real);
     assert_eq!(report["expected"], 0);
     assert_eq!(report["not_counted"][0]["totals"][0]["taken"], 2_050);

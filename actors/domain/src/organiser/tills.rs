@@ -7,13 +7,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use super::{Organiser, Query};
-use crate::ids::PartnerId;
+use crate::ids::{PartnerId, SaleId};
 use crate::rejection::{Phase, Rejection};
 use crate::stored::Stored as _;
 
 const OPEN_MAX: usize = 200;
 const STEPS_MAX: usize = 100;
 const CHANGE_BYTES_MAX: usize = 4 << 10;
+/// The most events that a closing lists. Each takes 12 bytes.
+pub const COUNTED_EVENTS_MAX: usize = 1_000;
+const COUNTED_BYTES_MAX: usize = 16 << 10;
 const CHUNK_MAX: usize = 512;
 
 pub const INVALID: Rejection = Rejection::KeyReused;
@@ -58,6 +61,8 @@ pub struct Step {
     pub amount: i64,
     /// The cash that was expected at closing.
     pub expected: i64,
+    /// For a closing, how many payments of each event it covers. Without it, all count.
+    pub counted: Option<Vec<(SaleId, u32)>>,
     pub note: String,
 }
 
@@ -73,12 +78,21 @@ pub enum Action {
 stored!(Tills: open closed);
 stored!(Chunk: sessions clerks);
 stored!(Session: id name partner currency test_mode steps);
-stored!(Step: action call clerk at_ms amount expected note);
+stored!(Step: action call clerk at_ms amount expected [636: 1 counted] note);
 stored!(Action: 1 Open, 2 Join, 3 MoveCash, 4 Close);
 
 impl Session {
     pub fn closing(&self) -> Option<&Step> {
         self.steps.last().filter(|it| it.action == Action::Close)
+    }
+
+    /// Returns how many of an event's payments belong to the session, oldest first. A sale that was under way at the
+    /// closing, or a node that has missed it, may still name the session afterwards.
+    pub fn payments_max(&self, event: SaleId) -> usize {
+        match self.closing().and_then(|it| it.counted.as_ref()) {
+            Some(counted) => counted.iter().find(|it| it.0 == event).map_or(0, |it| it.1 as usize),
+            None => usize::MAX,
+        }
     }
 
     pub fn has_clerk(&self, clerk: &str) -> bool {
@@ -125,8 +139,9 @@ impl Tills {
 
     /// Appends the only step of `change` to its session. A retry changes nothing.
     pub(crate) fn append(&mut self, change: &Session) -> Result<(), Rejection> {
+        let bytes_max = |step: &Step| if step.counted.is_some() { COUNTED_BYTES_MAX } else { CHANGE_BYTES_MAX };
         let step = match change.steps.as_slice() {
-            [step] if change.to_bytes().len() <= CHANGE_BYTES_MAX => step,
+            [step] if change.to_bytes().len() <= bytes_max(step) => step,
             _ => return Err(INVALID),
         };
         let is_retry = |it: &Step| (it.call, it.action, it.amount) == (step.call, step.action, step.amount);

@@ -126,6 +126,7 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
         at_ms: d.now_ms,
         amount: 5_000,
         expected: 0,
+        counted: (action == Action::Close && d.sale.has(onsale_domain::Feature::FinalClosings)).then(Vec::new),
         note: String::new(),
     };
     let change = Box::new(Session {

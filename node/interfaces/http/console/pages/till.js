@@ -77,7 +77,7 @@ function drawerSummary({ session, cash_taken, cash_paid_out, expected, unavailab
  */
 async function sessionReport(page, id, isOwn) {
   const report = await get(`/v1/tills/${encodeURIComponent(id)}`, page.signal);
-  const { session, events, not_counted } = report;
+  const { session, events, not_counted, after_closing } = report;
   const title = () => [session.name, practiceBadge(session)];
   const print = async () =>
     printSheet(h("h2", {}, title()), drawerSummary(report), h("h2", {}, t("till.takings")), takingsLines(events));
@@ -97,6 +97,7 @@ async function sessionReport(page, id, isOwn) {
     ),
     takingsPanels(events),
     not_counted.length > 0 && takingsPanels(not_counted, t("till.uncounted"), t("till.uncounted.hint")),
+    after_closing.length > 0 && takingsPanels(after_closing, t("till.afterClosing"), t("till.afterClosing.hint")),
   ];
 }
 

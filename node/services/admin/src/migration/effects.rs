@@ -69,6 +69,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         ReservedVouchers => vec![],
         RefundPayees => vec![],
         UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
+        FinalClosings => vec![],
         AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 

@@ -70,6 +70,7 @@ pub(crate) fn sessions<'a>(owner: &str, tills: impl IntoIterator<Item = &'a Till
         at_ms: step.at_ms,
         amount: step.amount,
         expected: step.expected,
+        counted: None,
         note: step.note.clone(),
     };
     let session = |till: &Till| Session {

@@ -100,6 +100,8 @@ console-till-unavailable =
     }
 console-till-uncounted = Not counted in this till
 console-till-uncounted-hint = The currency or test mode of these events differs from the till's.
+console-till-afterClosing = After the closing
+console-till-afterClosing-hint = These payments were recorded when the till was already closed, so they are in no till.
 console-till-using = Till: { $name }
 console-till-using-practice = You are using a practice till, which does not count this event's money.
 console-till-using-real = This event is in test mode, so your till does not count its money.

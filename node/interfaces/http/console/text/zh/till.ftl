@@ -96,6 +96,8 @@ console-till-unavailable =
     }
 console-till-uncounted = 未计入此钱箱
 console-till-uncounted-hint = 这些活动的币种或测试模式与钱箱不同。
+console-till-afterClosing = 结账后的款项
+console-till-afterClosing-hint = 这些款项在钱箱关闭后才登记，因此不计入任何钱箱。
 console-till-using = 钱箱：{ $name }
 console-till-using-practice = 您正在使用练习钱箱，此活动的款项不会计入。
 console-till-using-real = 此活动处于测试模式，其款项不计入您的钱箱。

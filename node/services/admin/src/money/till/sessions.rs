@@ -9,8 +9,9 @@ use onsale_api::requests;
 use onsale_api::text::{id_text, time_text};
 use onsale_auth::role::Right;
 use onsale_cluster::map::MapRejection;
+use onsale_domain::Feature;
 use onsale_domain::command::Service;
-use onsale_domain::ids::IdempotencyKey;
+use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_domain::organiser::tills::{self, Action, GetSession, ListSessions, Session, Step};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::organisers::Freshness;
@@ -121,8 +122,19 @@ pub struct TillReport {
     events: Vec<EventTakings>,
     /// The takings of events whose currency or test mode differs from the session's.
     not_counted: Vec<EventTakings>,
+    /// The payments that named the session after it was closed. They are in no till.
+    after_closing: Vec<EventTakings>,
     /// The events that could not be read. Their payments are missing.
     unavailable: Vec<TillEvent>,
+}
+
+impl TillReport {
+    /// Returns the number of payments in each event. All of an unavailable event count once it is back.
+    fn counted(&self) -> Vec<(SaleId, u32)> {
+        let read = self.events.iter().chain(&self.not_counted);
+        let read = read.map(|it| (SaleId(it.event.event_id), it.totals.iter().map(|total| total.count).sum::<u32>()));
+        read.chain(self.unavailable.iter().map(|it| (SaleId(it.event_id), u32::MAX))).collect()
+    }
 }
 
 /// Lists the open sessions that the caller may see, and a page of the closed ones.
@@ -224,14 +236,22 @@ pub async fn close(caller: &Caller, key: IdempotencyKey, id: u128, body: CloseTi
         let problem = Problem::new(Reason::TillChanged, message!("till.changed"));
         return Err(problem.with("expected", expected).into());
     }
-    let step = Step { amount, expected, note, ..step(caller, key, Action::Close) };
+    let is_final = Feature::FinalClosings.is_active_at(caller.admin.map().log_level());
+    let counted = Some(report.counted()).filter(|it| is_final && it.len() <= tills::COUNTED_EVENTS_MAX);
+    let step = Step { amount, expected, counted, note, ..step(caller, key, Action::Close) };
     append(caller, till, step).await
 }
 
 pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
     let query = TakingsQuery { till_id: Some(id_text(id)), ..TakingsQuery::default() };
     let all = takings::of_all(caller, &query).await?;
-    let session = view(&caller.admin, &find(&caller.admin, &caller.by, id).await?);
+    let till = find(&caller.admin, &caller.by, id).await?;
+    let mut after_closing = Vec::new();
+    if till.session.closing().is_some_and(|it| it.counted.is_some()) {
+        let query = TakingsQuery { after_closing: true, ..query };
+        after_closing = Box::pin(takings::of_all(caller, &query)).await?.events;
+    }
+    let session = view(&caller.admin, &till);
     let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) = all.events.into_iter().partition(|it| {
         (&it.currency, it.decimals, it.event.test_mode) == (&session.currency, session.decimals, session.test_mode)
     });
@@ -247,7 +267,16 @@ pub async fn report(caller: &Caller, id: u128) -> Answer<TillReport> {
         (Some(closing), Some(difference)) if may_be_reset => closing.amount - difference,
         _ => expected,
     };
-    Ok(TillReport { session, cash_taken, cash_paid_out, expected, events, not_counted, unavailable: all.unavailable })
+    Ok(TillReport {
+        session,
+        cash_taken,
+        cash_paid_out,
+        expected,
+        events,
+        not_counted,
+        after_closing,
+        unavailable: all.unavailable,
+    })
 }
 
 fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {

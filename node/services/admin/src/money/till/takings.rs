@@ -2,6 +2,7 @@
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
+use std::ops::Range;
 
 use futures::FutureExt as _;
 use onsale_api::accounting::LocalPeriod;
@@ -12,7 +13,7 @@ use onsale_api::text::{id_text, time_text};
 use onsale_api::time_zone::Zone;
 use onsale_auth::role::Right;
 use onsale_domain::Sale;
-use onsale_domain::ids::{OrderId, PartnerId};
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
 use onsale_domain::ledger::{Account, Cause};
 use onsale_domain::organiser::tills::Session;
 use onsale_domain::till::{Purpose, TillEntry, counter_of};
@@ -38,6 +39,9 @@ pub struct TakingsQuery {
     pub from: Option<String>,
     /// The end of the period (exclusive).
     pub until: Option<String>,
+    /// With `till_id`, selects the payments that were recorded after its closing, and so are not part of it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub after_closing: bool,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -164,7 +168,10 @@ async fn of_session(
     if let Some(till) = till {
         let opened_ms = till.steps.first().map_or(0, |step| step.at_ms);
         from_ms = opened_ms.saturating_sub(SLACK_MS);
-        until_ms = till.closing().map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
+        until_ms = till
+            .closing()
+            .filter(|_| !query.after_closing)
+            .map_or(u64::MAX, |step| step.at_ms.saturating_add(SLACK_MS));
     }
     // Outside a session, a caller who may not read the finances sees only their own payments.
     let only_clerk = (session.is_none() && !caller.role.may(Right::ReadMoney)).then(|| caller.key_id.clone());
@@ -179,7 +186,12 @@ async fn of_session(
         summary.till_period_ms.is_some_and(|(first, last)| from_ms <= last && first < until_ms)
     };
     let is_visible = move |at_ms| organiser.as_deref().is_none_or(|name| name == event.organiser_at(at_ms));
-    let sum = move |sale: &Sale, _| add_up(sale, is_wanted, is_visible);
+    let closed_at = till.map_or(usize::MAX, |it| it.payments_max(SaleId(event_id)));
+    let ranks = if query.after_closing { closed_at..usize::MAX } else { 0..closed_at };
+    let sum = move |sale: &Sale, _| {
+        let wanted = sale.all_till_entries().filter(|it| is_wanted(it, sale.date_of(it.at_ms)));
+        add_up(sale, &select(wanted, ranks), is_visible)
+    };
     let mut takings = read(admin, event_id, is_relevant, sum).await?;
     takings.event = TillEvent::load(admin, event_id)?;
     for total in &mut takings.totals {
@@ -191,13 +203,20 @@ async fn of_session(
     Ok(takings)
 }
 
-/// Totals the wanted entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
-fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry, u64) -> bool, is_visible: impl Fn(u64) -> bool) -> EventTakings {
-    let mut entries =
-        Vec::from_iter(sale.all_till_entries().filter(|entry| is_wanted(entry, sale.date_of(entry.at_ms))));
-    entries.sort_by_key(|entry| Reverse(entry.at_ms));
+/// Returns the entries with these `ranks`, which count from the oldest. The newest comes first.
+fn select<'a>(entries: impl Iterator<Item = &'a TillEntry>, ranks: Range<usize>) -> Vec<&'a TillEntry> {
+    let mut entries = Vec::from_iter(entries);
+    entries.sort_by_key(|entry| entry.at_ms);
+    entries.truncate(ranks.end);
+    let mut selected = entries.split_off(ranks.start.min(entries.len()));
+    selected.sort_by_key(|entry| Reverse(entry.at_ms));
+    selected
+}
+
+/// Totals the entries. Each payment's `clerk` is still a key ID, which the caller replaces with a name.
+fn add_up(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bool) -> EventTakings {
     let mut totals = BTreeMap::new();
-    for entry in &entries {
+    for entry in entries {
         let tender = &entry.tender;
         let (method, in_session) = (PaymentMethod::from(tender.method), tender.session != 0);
         let total = totals.entry((tender.clerk.clone(), method, in_session)).or_insert_with(|| TakingsTotal {
@@ -217,7 +236,7 @@ fn add_up(sale: &Sale, is_wanted: impl Fn(&TillEntry, u64) -> bool, is_visible: 
         decimals,
         totals: totals.into_values().collect(),
         payments: entries.iter().take(PAYMENTS_MAX).map(|entry| payment(sale, entry)).collect(),
-        reconciliation: reconcile(sale, &entries, is_visible),
+        reconciliation: reconcile(sale, entries, is_visible),
     }
 }
 
@@ -277,5 +296,32 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bo
         // should show 900. If it shows 850, this is -50.
         outside_tills: ledger - all + refunds_owed,
         ledger,
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_domain::organiser::tills::{Action, Step};
+    use onsale_domain::till::Tender;
+
+    use super::*;
+
+    #[test]
+    fn closing_excludes_the_payments_that_it_did_not_count() {
+        let entry = |at_ms| TillEntry {
+            at_ms,
+            order: OrderId(1),
+            purpose: Purpose::Sale,
+            amount: 1,
+            tender: Tender::default(),
+        };
+        let entries = [30, 10, 20].map(entry);
+        let times = |ranks| Vec::from_iter(select(entries.iter(), ranks).into_iter().map(|it| it.at_ms));
+        let closing = Step { action: Action::Close, counted: Some(vec![(SaleId(1), 2)]), ..Step::default() };
+        let session = Session { steps: vec![closing], ..Session::default() };
+        let [counted, other] = [1, 2].map(|event| session.payments_max(SaleId(event)));
+        assert_eq!([times(0..counted), times(counted..usize::MAX)], [vec![20, 10], vec![30]]);
+        assert_eq!([times(0..other), times(other..usize::MAX)], [vec![], vec![30, 20, 10]]);
+        assert_eq!(times(0..Session::default().payments_max(SaleId(1))).len(), 3);
     }
 }
