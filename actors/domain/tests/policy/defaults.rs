@@ -16,6 +16,7 @@ fn safe() -> PolicyDefaults {
         waitlist_reserve_ms: Some(60_000),
         email: Some(email),
         adds_later_email: None,
+        transfer_grace_ms: 3 * DAY_MS,
     }
 }
 
@@ -107,5 +108,13 @@ fn contradictions_are_refused() {
         ("notifications = 'email'\nbuyer_email = false", "lists email"),
     ] {
         assert!(parse(text, safe()).unwrap_err().contains(error), "{text}");
+    }
+}
+
+#[test]
+fn grace_period_is_on_unless_it_is_turned_off() {
+    for (terms, days) in [("'7 days'", 3), ("'2 days'", 2), ("'44 days'", 1), ("'7 days', grace = '0 s'", 0)] {
+        let text = format!("bank_transfer = {{ account_holder = 'A', iban = '12345678', pay_within = {terms} }}");
+        assert_eq!(parse(&text, safe()).unwrap().0.bank_transfer.unwrap().grace_ms, days * DAY_MS);
     }
 }

@@ -24,6 +24,9 @@ pub const REFUNDS_UNTIL: RefundEnd = RefundEnd::Start;
 /// How long the waiting list reserves tickets for a party. A list that only notifies would favour the fastest.
 pub const WAITING_LIST_RESERVE_MS: u64 = 12 * HOUR_MS;
 
+/// How long seats are kept after a bank transfer is due. It covers a weekend, on which no statement is uploaded.
+pub const TRANSFER_GRACE_MS: u64 = 72 * HOUR_MS;
+
 /// Returns who can open an event after a request has set its listing, or `None` if it is then published. `current` is
 /// the same before the request.
 pub fn draft_access(listing: &Listing, current: Option<DraftAccess>) -> Option<DraftAccess> {

@@ -202,11 +202,3 @@ fn transfer_beside_a_voucher_counts_by_its_booking_day_unless_that_was_spent() {
         assert_eq!(shop.sale.spendable(7), 0);
     }
 }
-
-#[test]
-fn grace_period_is_on_unless_it_is_turned_off() {
-    for (terms, days) in [("'7 days'", 3), ("'2 days'", 2), ("'44 days'", 1), ("'7 days', grace = '0 s'", 0)] {
-        let text = format!("bank_transfer = {{ account_holder = 'A', iban = '12345678', pay_within = {terms} }}");
-        assert_eq!(parse_policy(&text).unwrap().bank_transfer.unwrap().grace_ms, days * DAY_MS);
-    }
-}

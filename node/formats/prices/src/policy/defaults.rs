@@ -15,6 +15,8 @@ pub struct PolicyDefaults {
     /// Whether the first mail server joins a list of `notifications` that omits `buyer_email`. `None` if there is a
     /// server already, or if none can join later.
     pub adds_later_email: Option<bool>,
+    /// The longest grace period of a bank transfer. It is shorter if the time to pay is.
+    pub transfer_grace_ms: u64,
 }
 
 /// Until when a buyer gets a full refund if a policy has no refund tiers.

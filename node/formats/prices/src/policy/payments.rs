@@ -8,9 +8,6 @@ use onsale_units::{Message, message};
 use super::Parser;
 use crate::fields::{Fields, Value};
 
-/// The default grace period covers a weekend, unless the time to pay is shorter.
-const GRACE_MS: u64 = 3 * 86_400_000;
-
 type Checked = Result<String, Message>;
 
 impl Parser<'_> {
@@ -36,7 +33,7 @@ impl Parser<'_> {
             grace_ms: if grace.is_some() {
                 grace_ms
             } else {
-                GRACE_MS.min(within_ms).min(SLOW_PAYMENT_MAX_MS - within_ms)
+                self.cx.defaults.transfer_grace_ms.min(within_ms).min(SLOW_PAYMENT_MAX_MS - within_ms)
             },
             within_ms,
         };

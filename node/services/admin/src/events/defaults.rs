@@ -70,13 +70,18 @@ impl Admin {
         alternatives.retain(|name| dispatcher.sends_email(organiser, std::slice::from_ref(name)));
         let email = (destination != NO_SERVER).then_some(DefaultEmail { destination, alternatives, is_added: true });
         if !self.has_safe_defaults() {
-            return PolicyDefaults { email, ..PolicyDefaults::default() };
+            return PolicyDefaults {
+                email,
+                transfer_grace_ms: defaults::TRANSFER_GRACE_MS,
+                ..PolicyDefaults::default()
+            };
         }
         PolicyDefaults {
             refunds_until: defaults::REFUNDS_UNTIL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
             adds_later_email: email.is_none().then_some(true),
             email,
+            transfer_grace_ms: defaults::TRANSFER_GRACE_MS,
         }
     }
 
