@@ -212,3 +212,18 @@ fn unsafe_choices_are_audited_and_listed_with_their_fixes() {
     assert!(["# Ours", "booking_fees_too = false"].iter().all(|it| policy.as_str().unwrap().contains(it)), "{policy}");
     assert_eq!(node.get(&format!("/v1/events/{event}/listing"))["city"], "Bonn");
 }
+
+#[test]
+fn returnable_group_tickets_are_listed_with_their_fix() {
+    let node = TestNode::start();
+    let event = create(&node, now_ms() + HOUR_MS);
+    let put = |tail: &str, body: &str| node.put(&format!("/v1/events/{event}{tail}"), body);
+    put("/prices", PRICES);
+    let groups = "[groups]\ntypes = 'adult'\nbuyers = 2\nwithin = '1 h'\n";
+    put("/policy", groups);
+    assert_eq!(unsafe_kinds(&node, event), [""; 0]);
+    put("/policy", &format!("{groups}returnable = true"));
+    assert_eq!(unsafe_kinds(&node, event), ["returnable_groups"]);
+    stdout_of(&mut ctl(&node, &format!("safety fix returnable_groups --event {event}"))).unwrap();
+    assert_eq!(unsafe_kinds(&node, event), [""; 0]);
+}

@@ -17,6 +17,7 @@ fn safe() -> PolicyDefaults {
         email: Some(email),
         adds_later_email: None,
         transfer_grace_ms: 3 * DAY_MS,
+        group_tickets_are_final: true,
     }
 }
 
@@ -116,5 +117,25 @@ fn grace_period_is_on_unless_it_is_turned_off() {
     for (terms, days) in [("'7 days'", 3), ("'2 days'", 2), ("'44 days'", 1), ("'7 days', grace = '0 s'", 0)] {
         let text = format!("bank_transfer = {{ account_holder = 'A', iban = '12345678', pay_within = {terms} }}");
         assert_eq!(parse(&text, safe()).unwrap().0.bank_transfer.unwrap().grace_ms, days * DAY_MS);
+    }
+}
+
+#[test]
+fn group_tickets_cannot_be_returned_unless_that_is_chosen() {
+    let text = |rest: &str| format!("groups = {{ types = 'adult', buyers = 2, within = '1 h'{rest} }}");
+    let (old, old_options) = parse(&text(""), PolicyDefaults::default()).unwrap();
+    let (chosen, chosen_options) = parse(&text(", returnable = true"), safe()).unwrap();
+    for (rest, defaults, is_refunded) in [
+        ("", safe(), false),
+        (", returnable = true", safe(), true),
+        ("", safe().kept_by(&old, &old_options), true),
+        (", returnable = false", safe().kept_by(&old, &old_options), false),
+        ("", safe().kept_by(&chosen, &chosen_options), false),
+    ] {
+        let mut shop = Shop::new("");
+        let (policy, options) = parse(&text(rest), defaults).unwrap();
+        shop.run(Service::for_policy(Arc::new(policy), options));
+        let order = shop.buy(1, "");
+        assert_eq!(shop.refund(order, &[]).is_ok(), is_refunded, "{rest}");
     }
 }

@@ -19,7 +19,7 @@ use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use toml::de::DeTable;
 
-pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end};
+pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end, returnable_group_types};
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
@@ -152,11 +152,12 @@ impl Parser<'_> {
         let mut entry = self.entry(fields);
         let transfer = fields.get("transfer");
         let (destinations, is_silent) = self.notifications(fields);
-        let policy = Policy {
+        let (groups, is_returnable) = self.table(fields.get("groups"), Self::groups).unzip();
+        let mut policy = Policy {
             source: source.to_owned(),
             starts_at_ms: self.cx.starts_at_ms,
             inventory: self.inventory(fields, &mut entry),
-            groups: self.table(fields.get("groups"), Self::groups),
+            groups,
             entry,
             returns: self.table(fields.get("returns"), Self::returns).or_else(|| self.cx.defaults.returns()),
             transfer: self.choice(transfer, &transfer_modes).unwrap_or_default(),
@@ -174,6 +175,10 @@ impl Parser<'_> {
             opens_at_ms,
             watch: self.table(fields.get("unusual"), Self::unusual_order_thresholds).unwrap_or_default(),
         };
+        let final_types = Vec::from_iter(returnable_group_types(&policy).cloned());
+        if is_returnable == Some(false) && !final_types.is_empty() {
+            policy.returns.get_or_insert_with(|| self.cx.defaults.full_refund()).never.extend(final_types);
+        }
         self.check_sale_starts(fields, &policy);
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
         let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));

@@ -24,6 +24,9 @@ pub const REFUNDS_UNTIL: RefundEnd = RefundEnd::Start;
 /// How long the waiting list reserves tickets for a party. A list that only notifies would favour the fastest.
 pub const WAITING_LIST_RESERVE_MS: u64 = 12 * HOUR_MS;
 
+/// Whether group-buying tickets cannot be returned. Otherwise friends could complete a group and take their money back.
+pub const GROUP_TICKETS_ARE_FINAL: bool = true;
+
 /// How long seats are kept after a bank transfer is due. It covers a weekend, on which no statement is uploaded.
 pub const TRANSFER_GRACE_MS: u64 = 72 * HOUR_MS;
 

@@ -17,6 +17,8 @@ pub struct PolicyDefaults {
     pub adds_later_email: Option<bool>,
     /// The longest grace period of a bank transfer. It is shorter if the time to pay is.
     pub transfer_grace_ms: u64,
+    /// Whether the ticket types of group buying can be neither returned nor exchanged.
+    pub group_tickets_are_final: bool,
 }
 
 /// Until when a buyer gets a full refund if a policy has no refund tiers.
@@ -49,9 +51,12 @@ impl RefundEnd {
 impl PolicyDefaults {
     /// Returns the terms of a policy without `[returns]`.
     pub(super) fn returns(&self) -> Option<ReturnPolicy> {
+        (self.refunds_until != RefundEnd::End).then(|| self.full_refund())
+    }
+
+    pub(super) fn full_refund(&self) -> ReturnPolicy {
         let tier = self.refunds_until.tier();
-        let terms = ReturnPolicy { refund_tiers: vec![tier], with_fees: true, never: Vec::new(), exchange: Some(tier) };
-        (self.refunds_until != RefundEnd::End).then_some(terms)
+        ReturnPolicy { refund_tiers: vec![tier], with_fees: true, never: Vec::new(), exchange: Some(tier) }
     }
 
     /// Returns the policy of an event that has no policy file.
@@ -70,6 +75,9 @@ impl PolicyDefaults {
         }
         if options.waitlist_reserve_ms.is_none() && omits(&["waiting_list"]) {
             self.waitlist_reserve_ms = None;
+        }
+        if returnable_group_types(policy).next().is_some() && omits(&["groups", "returnable"]) {
+            self.group_tickets_are_final = false;
         }
         if !policy.destinations.is_empty() && !options.awaits_mail_server && omits(&["buyer_email"]) {
             self.adds_later_email = self.adds_later_email.and(Some(false));
@@ -95,6 +103,13 @@ impl DefaultEmail {
 /// Returns whether a policy refunds tickets after their start.
 pub fn refunds_until_end(policy: &Policy) -> bool {
     policy.returns.as_ref().is_none_or(|it| it.refund_tiers == [RefundTier::UNTIL_END])
+}
+
+/// Returns the ticket types with which a buyer can complete a group and then leave it.
+pub fn returnable_group_types(policy: &Policy) -> impl Iterator<Item = &String> {
+    let never = policy.returns.as_ref().map_or(&[][..], |it| &it.never);
+    let types = policy.groups.iter().flat_map(|it| &it.types);
+    types.filter(move |kind| !never.iter().any(|it| it.eq_ignore_ascii_case(kind)))
 }
 
 /// Returns whether a file sets a key. `path` lists its tables, and then its name.

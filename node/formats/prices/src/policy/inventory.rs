@@ -191,7 +191,8 @@ impl Parser<'_> {
         Some(CorporateChannel { channel: channel?, hold_ms: hold_ms? as u32, tickets_max })
     }
 
-    pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<GroupBuyingPolicy> {
+    /// Also returns whether group tickets may be returned.
+    pub(super) fn groups(&mut self, fields: &mut Fields<'_, '_>) -> Option<(GroupBuyingPolicy, bool)> {
         let types = fields.require("types", &mut self.reader);
         if let Some(types) = types.filter(|types| self.list(Some(types)).is_empty()) {
             self.error(types.span(), "must name a ticket type");
@@ -199,8 +200,10 @@ impl Parser<'_> {
         let types = self.names(types, &self.cx.types);
         let buyers = fields.require("buyers", &mut self.reader);
         let buyers = buyers.and_then(|value| self.reader.count(value, 2..u32::from(GROUP_MAX) + 1));
+        let is_returnable = fields.get("returnable").and_then(|value| self.reader.flag(value));
+        let is_returnable = is_returnable.unwrap_or(!self.cx.defaults.group_tickets_are_final);
         let within_ms = self.duration_up_to(fields, "within", YEAR_MS, "a year")?;
-        Some(GroupBuyingPolicy { types, buyers: buyers? as u16, within_ms })
+        Some((GroupBuyingPolicy { types, buyers: buyers? as u16, within_ms }, is_returnable))
     }
 
     /// Reads a required, non-zero duration.

@@ -78,6 +78,7 @@ impl Admin {
         }
         PolicyDefaults {
             refunds_until: defaults::REFUNDS_UNTIL,
+            group_tickets_are_final: defaults::GROUP_TICKETS_ARE_FINAL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
             adds_later_email: email.is_none().then_some(true),
             email,

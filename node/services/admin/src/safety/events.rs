@@ -43,6 +43,7 @@ enum Term {
     LateRefunds,
     NoReservations,
     NoEmail,
+    ReturnableGroups,
 }
 
 impl Admin {
@@ -114,6 +115,10 @@ impl Admin {
                     let fix = edit("", json!({ "buyer_email": true }));
                     add("no_buyer_email", message!("unsafe.email"), message!("unsafe.email_fix"), fix);
                 }
+                Term::ReturnableGroups => {
+                    let fix = edit("", json!({ "groups": { "returnable": false } }));
+                    add("returnable_groups", message!("unsafe.groups"), message!("unsafe.groups_fix"), fix);
+                }
                 Term::LateRefunds | Term::NoReservations => {}
             }
         }
@@ -132,6 +137,7 @@ impl Admin {
             Term::LateRefunds => "refunds after the start",
             Term::NoReservations => "the waiting list only notifies",
             Term::NoEmail => "no email to buyers",
+            Term::ReturnableGroups => "group tickets can be returned",
         }))
     }
 
@@ -139,6 +145,7 @@ impl Admin {
         let email = self.policy_defaults(organiser).email;
         let terms = [
             (Term::LateRefunds, onsale_prices::policy::refunds_until_end(policy)),
+            (Term::ReturnableGroups, onsale_prices::policy::returnable_group_types(policy).next().is_some()),
             (Term::NoReservations, options.waitlist_reserve_ms.is_none()),
             (Term::NoEmail, email.is_some_and(|it| policy.is_silent || it.is_missing_from(policy))),
         ];
