@@ -24,6 +24,7 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
         join_season: change.join_season.then_some(true),
         refund_until: change.refund_until,
         correction: change.correction,
+        take_over_orders: change.take_over_orders,
     };
     let path = format!("/v1/events/{event}");
     // With an idempotency key, this may be a retry whose first attempt made the change, so do not compare.

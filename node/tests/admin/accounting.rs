@@ -152,7 +152,7 @@ fn closed_period_keeps_its_time_zone_and_organiser() {
         ("PATCH", "", json!({ "starts_at": west }).to_string()),
         ("PUT", "/listing", json!({ "zone": "Pacific/Niue" }).to_string()),
         ("PUT", "/policy", "time_zone = 'Pacific/Niue'".into()),
-        ("PATCH", "", json!({ "organiser": CIRCUS }).to_string()),
+        ("PATCH", "", json!({ "organiser": CIRCUS, "take_over_orders": true }).to_string()),
     ] {
         let (id, path, _) = sell(&node, EUROS, now_ms() + 30 * DAY_MS, false);
         node.call("PATCH", &path, &json!({ "starts_at": east }).to_string());

@@ -104,7 +104,7 @@ fn newest_events_follow_moves_and_deletions() {
         Vec::from_iter(events.as_array().unwrap().iter().map(|it| format!("/v1/events/{}", it["event_id"])))
     };
     assert_eq!(newest(), [third.as_str()]);
-    node.call("PATCH", &first, &json!({ "organiser": CIRCUS }).to_string());
+    node.call("PATCH", &first, &json!({ "organiser": CIRCUS, "take_over_orders": true }).to_string());
     node.post(&format!("{third}/close"), "");
     node.call("DELETE", &third, "");
     assert_eq!(newest(), [first, second]);

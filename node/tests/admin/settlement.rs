@@ -128,18 +128,24 @@ fn holder_of_an_iban_applies_to_later_events() {
 
 #[test]
 fn event_stays_with_the_organiser_that_would_issue_its_credit_notes() {
-    let node = TestNode::start();
-    let seller = json!({ "name": "Opera Ltd", "address": "1 Old Street", "vat_number": "DE111111111" });
-    node.call_ok("PUT", "/v1/profile?organiser=Opera", &seller.to_string());
-    let real = node.post("/v1/events?name=Aida&dedupe=true&organiser=Opera", crate::admin::HALL);
-    let counter = Counter::sell_in(node, real["event_id"].as_u64().unwrap());
-    let billing = json!({ "name": "Ada", "billing_address": "Engines Ltd" });
-    counter.node.call_ok("PATCH", &counter.path("ORDER/contact"), &billing.to_string());
-    until("the invoice is filed", || counter.get("ORDER/invoices").to_string().contains("INV-").then_some(()));
-    let move_to_jazz = || counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
-    assert!(move_to_jazz().text().contains("has invoiced orders"));
-    counter.post("ORDER/counter-refund", json!({ "terms": "full", "method": "cash", "reason": "moving" }));
-    assert_eq!(move_to_jazz().status, 200);
+    let mut node = TestNode::start();
+    // Without a profile, the buyer gets a receipt.
+    for series in ["REC-", "INV-"] {
+        let path = format!("/v1/events?name={series}Aida&dedupe=true&organiser=Opera");
+        let real = node.post(&path, crate::admin::HALL);
+        let counter = Counter::sell_in(node, real["event_id"].as_u64().unwrap());
+        let billing = json!({ "name": "Ada", "billing_address": "Engines Ltd" });
+        counter.node.call_ok("PATCH", &counter.path("ORDER/contact"), &billing.to_string());
+        until("the document is filed", || counter.get("ORDER/invoices").to_string().contains(series).then_some(()));
+        let move_to_jazz = |body: &str| counter.node.call("PATCH", &counter.event, body);
+        assert!(move_to_jazz(r#"{"organiser":"Jazz","take_over_orders":true}"#).text().contains("has invoiced orders"));
+        counter.post("ORDER/counter-refund", json!({ "terms": "full", "method": "cash", "reason": "moving" }));
+        assert_eq!(move_to_jazz(r#"{"organiser":"Jazz"}"#).status, 200);
+
+        node = counter.node;
+        let seller = json!({ "name": "Opera Ltd", "address": "1 Old Street", "vat_number": "DE111111111" });
+        node.call_ok("PUT", "/v1/profile?organiser=Opera", &seller.to_string());
+    }
 }
 
 #[test]
@@ -150,7 +156,9 @@ fn former_organiser_keeps_its_debt_until_it_pays_in() {
     let (_, key) = counter.node.add_key(json!({ "role": "organiser", "organiser": OPERA }));
     let advance = json!({ "kind": "organiser_paid", "amount": "10", "reference": "advance" });
     counter.post("ledger/transfers", advance);
-    let moved = counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#);
+    let refused = counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz"}"#).text();
+    assert!(refused.contains("has paid orders"), "{refused}");
+    let moved = counter.node.call("PATCH", &counter.event, r#"{"organiser":"Jazz","take_over_orders":true}"#);
     assert_eq!(moved.status, 200, "{}", moved.text());
     let payouts = || -> Value {
         let settlement = counter.get("ledger/settlement");

@@ -119,7 +119,7 @@ fn former_organiser_keeps_its_takings_and_sees_no_later_ones() {
     old.sell(event, "cash", "");
     let routes = [till.as_str(), "/v1/takings", &format!("{path}/revenue")];
     let before = routes.map(|route| old.get(route));
-    node.call("PATCH", &path, &json!({ "organiser": CIRCUS }).to_string());
+    node.call("PATCH", &path, &json!({ "organiser": CIRCUS, "take_over_orders": true }).to_string());
     new.sell(event, "cash", "");
     assert_eq!(routes.map(|route| old.get(route)), before);
     assert_eq!(totals(&new.get("/v1/takings")).len(), 1);

@@ -137,7 +137,7 @@ fn account_serves_only_the_events_of_its_organiser() {
 
     // After the event passes to Club, the former account refunds its own payments and cannot claim new ones.
     let edit_event = format!("PATCH /v1/events/{}", opera.event);
-    site.ok(&site.operator, &edit_event, json!({ "organiser": "Club" }));
+    site.ok(&site.operator, &edit_event, json!({ "organiser": "Club", "take_over_orders": true }));
     assert_eq!(site.offered(opera.event), json!(["club"]));
     let later = site.start_payment(opera.event, "").unwrap();
     pay_elsewhere(&opera_env, opera.event, &later);

@@ -331,6 +331,9 @@ pub struct Change {
     /// Join the season of --season even if its events have another series or venue.
     #[arg(long)]
     pub join_season: bool,
+    /// Move the event to --organiser although it has paid orders, whose refunds the new organiser then pays.
+    #[arg(long)]
+    pub take_over_orders: bool,
 }
 
 #[derive(ClapArgs, Debug)]

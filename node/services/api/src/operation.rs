@@ -128,6 +128,8 @@ pub struct EventChange {
     pub is_correction: bool,
     /// Whether a new season may be one that has other events, if the request says so.
     pub joins_season: Option<bool>,
+    /// Whether a new organiser accepts the refunds of earlier orders.
+    pub takes_over_orders: bool,
 }
 
 /// The parameters of a new waiting room. The node generates the shuffle seed.

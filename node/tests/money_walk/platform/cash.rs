@@ -184,7 +184,7 @@ pub(super) fn move_tour(walk: &mut Walk<'_>) -> Result<()> {
     // The fees so far stay with the former organiser.
     walk.earned.transfer(former, tour.organiser, fees);
     tour.bank = tour.organiser;
-    let change = json!({ "organiser": tour.organiser, "time_zone": zone });
+    let change = json!({ "organiser": tour.organiser, "time_zone": zone, "take_over_orders": true });
     walk.site.ok(PLATFORM, "PATCH", &format!("events/{}", tour.id), change);
     walk.site.set_policy(*tour);
     walk.site.offer_accounts(*tour);

@@ -22,13 +22,20 @@ impl Admin {
     /// Stores an event's description. Without `sets_zone`, it sends an empty time zone, which tells the cluster map to
     /// keep its current one. That may be newer than the zone in `entry`, because a catalogue listing can also change
     /// it.
-    pub(crate) async fn store_description(&self, mut entry: SaleEntry, sets_zone: bool) -> Answer<()> {
-        Box::pin(self.add_past_period(&mut entry)).await?;
+    pub(crate) async fn store_description(
+        &self,
+        mut entry: SaleEntry,
+        sets_zone: bool,
+        takes_over_orders: bool,
+    ) -> Answer<()> {
+        Box::pin(self.add_past_period(&mut entry, takes_over_orders)).await?;
         if !sets_zone {
             entry.details.zone.clear();
         }
         let (event_id, had_organiser) = (entry.sale_id, !self.event_entry(entry.sale_id)?.organiser.is_empty());
-        self.change_map(Change::DescribeSale(entry.to_describe_change())).await?;
+        let describe = Box::pin(self.change_map(Change::DescribeSale(entry.to_describe_change())));
+        let choice = takes_over_orders.then_some("the new organiser pays the refunds of earlier orders");
+        self.choose_unsafely(&entry.organiser, choice.as_slice(), describe).await?;
         // An event that gets its first organiser before it has sold anything gets that organiser's default too.
         if !had_organiser
             && onsale_api::defaults::is_invited_only(&entry.organiser)

@@ -14,6 +14,7 @@ use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::Sale;
+use onsale_domain::rejection::Rejection;
 use onsale_domain::till::counter_of;
 use onsale_proto::log::v1::PastPeriod;
 use onsale_proto::log::v1::map_change::Change;
@@ -31,15 +32,19 @@ fn has_unpaid_invoice(sale: &Sale) -> bool {
     latest.any(|it| !it.is_credit_note && sale.is_awaited(it.order))
 }
 
-/// Returns whether a refund could still need a credit note for a tax invoice.
+/// Returns whether a refund could still need a credit note for an invoice or a receipt.
 fn has_refundable_invoice(sale: &Sale) -> bool {
     let all = sale.extensions().invoices.values();
     let mut latest = all.filter_map(|filed| filed.documents.last());
-    latest.any(|it| !it.heading.is_receipt && sale.order(it.order).is_some() && sale.refundable(it.order) != Ok(0))
+    latest.any(|it| sale.order(it.order).is_some() && sale.refundable(it.order) != Ok(0))
+}
+
+fn has_refundable_order(sale: &Sale) -> bool {
+    sale.orders().any(|it| matches!(sale.refundable(it.id), Ok(1..) | Err(Rejection::OrderDisputed)))
 }
 
 /// Returns why a new organiser would have to pay the debts of the old one.
-fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
+fn obstacle(sale: &Sale, leaves_cash_behind: bool, takes_over_orders: bool) -> Option<&'static str> {
     let mut debtors =
         sale.debts().filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
     if sale.has_gift_cards() {
@@ -50,6 +55,11 @@ fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
         Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
     } else if leaves_cash_behind && has_refundable_invoice(sale) && !sale.rules().test_mode {
         Some("its organiser has invoiced orders, and must also book their refunds. Create a new event instead")
+    } else if leaves_cash_behind && !takes_over_orders && !sale.rules().test_mode && has_refundable_order(sale) {
+        Some(
+            "it has paid orders, whose refunds the new organiser would pay without having their revenue. Create a new \
+             event, or if both agree, run `onsale ctl events change --organiser NAME --take-over-orders`",
+        )
     } else {
         None
     }
@@ -57,7 +67,7 @@ fn obstacle(sale: &Sale, leaves_cash_behind: bool) -> Option<&'static str> {
 
 impl Admin {
     /// Adds the period that ends with a new description, if it changes the organiser or the time zone.
-    pub(super) async fn add_past_period(&self, new: &mut SaleEntry) -> Answer<()> {
+    pub(super) async fn add_past_period(&self, new: &mut SaleEntry, takes_over_orders: bool) -> Answer<()> {
         let old = self.event_entry(new.sale_id)?;
         let is_move = old.organiser != new.organiser;
         if !is_move && self.has_same_zone(new) {
@@ -75,7 +85,7 @@ impl Admin {
                 } else {
                     closed_until_ms(sale)
                 };
-                (until_ms, obstacle(sale, ends_now).filter(|_| is_move))
+                (until_ms, obstacle(sale, ends_now, takes_over_orders).filter(|_| is_move))
             });
             read.await
         };

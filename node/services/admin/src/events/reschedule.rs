@@ -126,7 +126,7 @@ impl Admin {
         if is_for_map {
             let entry = self.view(&new);
             // `false` says that this request does not set the time zone.
-            self.store_description(new, false).await?;
+            self.store_description(new, false, change.takes_over_orders).await?;
             return Ok(ChangedEvent { entry, ..ChangedEvent::default() });
         }
         let zone = self.zone_of(&new).unwrap_or_default();
@@ -191,7 +191,7 @@ impl Admin {
         let mut renamed = SaleEntry { name: new.name.clone(), organiser: new.organiser.clone(), ..old.clone() };
         renamed.details.zone.clone_from(&new.details.zone);
         if renamed != old {
-            self.store_description(renamed, sets_zone).await?;
+            self.store_description(renamed, sets_zone, change.takes_over_orders).await?;
         }
         // This comes first, because a retry can no longer tell that the event has moved.
         if new.starts_at_ms > old.starts_at_ms {

@@ -166,7 +166,7 @@ impl Admin {
         let usable = candidates.find(|(file, zone)| *file == "policy" || keeps_start(zone));
         if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
             entry.details.file_zone = zone.name().to_owned();
-            self.store_description(entry.clone(), false).await?;
+            self.store_description(entry.clone(), false, false).await?;
         }
         let event_zone = self.zone(event_id);
         let at_ms = entry.starts_at_ms.max(self.now_ms() as i64);

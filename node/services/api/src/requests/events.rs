@@ -123,6 +123,10 @@ pub struct ChangeEvent {
     /// Whether the new `venue` and `address` describe the same place, so that buyers need no notice of them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub correction: bool,
+    /// Moves the event to `organiser` although it has paid orders. The former organiser keeps their revenue, and the new
+    /// one pays their refunds.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub take_over_orders: bool,
 }
 
 impl ChangeEvent {
@@ -151,6 +155,7 @@ impl ChangeEvent {
             refund_until: self.refund_until.map(|text| ("refund_until", text)),
             is_correction: self.correction,
             joins_season: self.join_season,
+            takes_over_orders: self.take_over_orders,
         })
     }
 }
