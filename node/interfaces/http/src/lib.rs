@@ -29,6 +29,7 @@ mod echo;
 mod emails;
 mod events;
 mod feature_flags;
+mod fence;
 mod forecast;
 mod gift_cards;
 mod hall_move;

@@ -113,6 +113,7 @@ pub fn configure(config: &mut ServiceConfig) {
     // Probes and pages need no key, and are not part of the API.
     let scope = web::scope("")
         .wrap(from_fn(crate::migration::refuse_requests))
+        .wrap(from_fn(crate::fence::refuse_requests))
         .wrap(from_fn(observe))
         .service(get_or_head("/", |route| route.to(console::page)))
         .service(get_or_head("/healthz", |route| route.to(health::alive)))

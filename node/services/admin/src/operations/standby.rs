@@ -19,6 +19,11 @@ use crate::Admin;
 use crate::refusals::map_change_failed;
 
 impl Admin {
+    /// Returns why this node must not sell or admit, if it must not.
+    pub fn sales_stop(&self) -> Option<onsale_cluster::SalesStop> {
+        self.parts.cluster.sales_stop()
+    }
+
     /// Makes a node without replicas a standby.
     pub async fn stand_by(&self, node_id: u64) -> Answer<()> {
         let result = self.parts.cluster.make_standby(node_id).await;
