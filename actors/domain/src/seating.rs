@@ -82,6 +82,8 @@ pub(crate) struct Seating {
     occupied: Vec<crate::outcome::SeatRun>,
     /// Seat counts per buyer and channel. Derived, so snapshots omit them.
     usage: Usage,
+    /// Buyers are counted even without a `buyer_limit`, because a fair waiting room limits them. Derived.
+    limits_visitors: bool,
     ended: EndedHolds,
     /// Purposes of blocked seats.
     purposes: Purposes,
@@ -100,6 +102,7 @@ impl Seating {
             hash_seed,
             level: FIRST_LEVEL,
             usage: Usage::new(hash_seed, &rules, FIRST_LEVEL),
+            limits_visitors: false,
             rules,
             roles: None,
             seats: Seats::new(venue)?,

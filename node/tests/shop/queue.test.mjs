@@ -267,7 +267,7 @@ check(
   11,
   "a sign-in leaves the slow lane, and an inbox has one place",
   async ({ cluster, language, url, tab, text }) => {
-    const { id, state, draw } = await lobby(cluster);
+    const { id, state } = await lobby(cluster);
     async function signInAndJoin(page, email) {
       await page.click("#sign-in");
       await page.fill("input[name=email]", email);
@@ -296,15 +296,6 @@ check(
     await other.goto(url(`/e/${id}/queue`));
     await signInAndJoin(other, `fair.${language}+2@example.org`);
     assert.deepEqual(await waiting(), [1, 0]);
-
-    // Another address would have a limit of its own.
-    await draw();
-    await wake(page, "#enter");
-    await takeSeats(page);
-    await page.fill("input[name=name]", "A Tout");
-    await page.fill("input[name=email]", "made-up@example.org");
-    await page.click("#pay");
-    await page.getByText(text("checkout.email_not_own")).first().waitFor();
   },
 );
 

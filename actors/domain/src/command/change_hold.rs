@@ -162,7 +162,9 @@ impl Sale {
         let added = weight.tickets.saturating_sub(old_tickets);
         let check = || -> Result<Option<NewPrice>, Rejection> {
             if added > 0 {
-                self.check_pass(cmd, old.partner, added)?;
+                self.check_pass(cmd, (old.partner, old.channel), added)?;
+                // The old seats are no longer counted.
+                self.check_visitor_limit(cmd, (old.partner, old.channel), weight.tickets)?;
             }
             self.seating.check_limits(old.partner, old.buyer, old.channel, weight)?;
             let price = self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)?;

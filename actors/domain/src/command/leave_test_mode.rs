@@ -40,6 +40,7 @@ impl Sale {
         if self.has_used_room() {
             self.room = None;
             self.after_sale.header.room_options = Default::default();
+            self.seating.limit_visitors(false);
         }
         self.ticket_codes.secret = Some(secret);
         self.send_season_key();

@@ -46,7 +46,7 @@ impl Sale {
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
         if terms.seats > 0 || !self.is_linked_hold(cmd.hold) {
-            self.check_pass(cmd, partner, terms.seats)?;
+            self.check_pass(cmd, (partner, channel), terms.seats)?;
         }
         let tickets = terms.seats;
         (self.seating).check_limits(partner, cmd.buyer, channel, LimitUsage { tickets, places: 0 })?;

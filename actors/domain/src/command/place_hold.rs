@@ -224,7 +224,7 @@ impl Sale {
             return Err(Rejection::TripInvalid);
         }
         let terms = self.seating.check_terms(cmd, request.channel, self.now_ms)?;
-        self.check_pass(cmd, request.partner, terms.seats)?;
+        self.check_pass(cmd, (request.partner, request.channel), terms.seats)?;
         self.seating.check_limits(request.partner, cmd.buyer, request.channel, LimitUsage::from_seats(terms.seats))?;
         self.check_kept_standing(cmd.lines)?;
         Ok(terms)

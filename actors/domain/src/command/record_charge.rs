@@ -204,7 +204,7 @@ impl Sale {
         let limits = self.seating.check_limits(partner, buyer, channel, usage);
         limits.ok()?;
         let exact = self.exact_seats(&expired.seats);
-        self.check_pass(&exact.to_request(&hold), partner, count).ok()?;
+        self.check_pass(&exact.to_request(hold), (partner, channel), count).ok()?;
         let held = self.hold_exact_seats(hold.clone(), &expired.seats, None, changes).ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {

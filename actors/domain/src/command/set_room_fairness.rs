@@ -1,7 +1,7 @@
 //! `SetRoomFairness`: switches a waiting room's ordinary defences against touts on or off.
 //!
-//! A fair room has a slow lane, limits each inbox to the tickets of one pass, and can shrink its passes when tickets
-//! are scarce. The slow lane stays when fairness is switched off, because visitors may be waiting in it. Either way, a
+//! A fair room has a slow lane, limits each visitor and each inbox to the tickets of one pass, and can shrink its passes
+//! when tickets are scarce. The slow lane stays when fairness is switched off, because visitors may be waiting in it. Either way, a
 //! room that nobody has joined yet starts to list aliases instead of visitor IDs in its evidence.
 
 use super::service::{SeatsResult, no_seats};
@@ -30,6 +30,7 @@ impl Sale {
         }
         options.is_fair = is_fair;
         options.scarce_pass_tickets = scarce_pass_tickets.filter(|_| is_fair);
+        self.seating.limit_visitors(is_fair);
         self.ration_passes();
         no_seats()
     }

@@ -8,7 +8,7 @@ use crate::bugs::{Bug, planted};
 use crate::change::Change;
 use crate::features::Feature;
 use crate::hold_request::PlaceHold;
-use crate::ids::{BuyerId, PartnerId, VisitorId};
+use crate::ids::{BuyerId, ChannelId, PartnerId, VisitorId};
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::{PassFault, Phase, Rejection};
 use crate::sale::Sale;
@@ -55,9 +55,14 @@ impl Sale {
         }
     }
 
-    /// Checks that the buyer's pass covers this number of seats, if the sale has a waiting room.
+    /// Checks that the buyer's pass covers this number of further tickets, if the sale has a waiting room.
     #[inline]
-    pub(crate) fn check_pass(&self, params: &PlaceHold<'_>, partner: PartnerId, seats: u32) -> Result<(), Rejection> {
+    pub(crate) fn check_pass(
+        &self,
+        params: &PlaceHold<'_>,
+        (partner, channel): (PartnerId, ChannelId),
+        seats: u32,
+    ) -> Result<(), Rejection> {
         if planted(Bug::PassAtTheEdge) {
             return Ok(());
         }
@@ -73,7 +78,22 @@ impl Sale {
                 Rejection::PassInvalid { fault: PassFault::Unsaid }
             }
             refusal => refusal.into(),
-        })
+        })?;
+        self.check_visitor_limit(params, (partner, channel), seats)
+    }
+
+    /// Checks a visitor's tickets of all turns. A partner's own waiting room sets the limit of its tokens.
+    #[inline]
+    pub(crate) fn check_visitor_limit(
+        &self,
+        params: &PlaceHold<'_>,
+        seller: (PartnerId, ChannelId),
+        tickets: u32,
+    ) -> Result<(), Rejection> {
+        match self.room.as_ref().filter(|_| params.token.is_none()) {
+            Some(room) => self.seating.check_visitor_limit(seller, params.buyer, tickets, room.plan().pass_tickets),
+            None => Ok(()),
+        }
     }
 
     #[inline]

@@ -4,8 +4,8 @@
 //! its floor come from a shared pool: all unblocked seats, minus all floors, minus what the channels already use beyond
 //! their floors. The buyer limit counts tickets, whereas a quota counts places: see `LimitUsage`.
 //!
-//! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules limit
-//! them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
+//! The counts are derived from holds and orders, and are not stored. Buyers are counted only while the rules or a fair
+//! waiting room limit them, because that costs a table access on every hold. `buyer.rs` defines which keys are the same person.
 
 use crate::bugs::{Bug, planted};
 use crate::features::Feature;
@@ -164,6 +164,7 @@ impl Seating {
     /// Recomputes the usage from the holds and orders.
     pub(crate) fn counted_usage(&self) -> Usage {
         let mut usage = Usage::new(self.hash_seed, &self.rules, self.level);
+        usage.counts_buyers |= self.limits_visitors;
         for HoldEntry { hold, .. } in self.holds.iter() {
             let weight = self.limit_usage(&hold.seats);
             usage.add(hold.partner, hold.buyer, hold.channel, weight);
@@ -182,6 +183,33 @@ impl Seating {
 
     pub(crate) fn recount_usage(&mut self) {
         self.usage = self.counted_usage();
+    }
+
+    /// Starts or stops counting buyers for a fair waiting room.
+    pub(crate) fn limit_visitors(&mut self, limits_visitors: bool) {
+        if core::mem::replace(&mut self.limits_visitors, limits_visitors) != limits_visitors {
+            self.recount_usage();
+        }
+    }
+
+    /// Checks that a visitor of a fair room gets no more than `pass_tickets` in all their turns together. The rules'
+    /// `buyer_limit` replaces this limit.
+    #[inline]
+    pub(crate) fn check_visitor_limit(
+        &self,
+        (partner, channel): (PartnerId, ChannelId),
+        buyer: BuyerId,
+        tickets: u32,
+        pass_tickets: u16,
+    ) -> Result<(), Rejection> {
+        if !self.limits_visitors || self.rules.buyer_limit > 0 || tickets == 0 {
+            return Ok(());
+        }
+        let (limit, already) = (u32::from(pass_tickets), self.usage.of_buyer(partner, buyer));
+        if already.saturating_add(tickets) > limit && !self.is_corporate(channel) {
+            return Err(Rejection::LimitPerBuyer { limit, already });
+        }
+        Ok(())
     }
 
     /// Checks that adding these tickets and places keeps the buyer and the channel within their limits.

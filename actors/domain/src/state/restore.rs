@@ -176,6 +176,7 @@ impl Sale {
             let mut room = WaitingRoom::restore(hash_seed, room, secret).map_err(StateError::Room)?;
             room.set_appended_lane(options.is_some_and(|it| it.has_appended_lane));
             sale.room = Some(Box::new(room));
+            sale.seating.limit_visitors(options.is_some_and(|it| it.is_fair));
         }
         if !sale.seating.restore_purposes(purposes) {
             return Err(StateError::Purposes);

@@ -84,6 +84,12 @@ struct Simulation<'a> {
     entrants: Vec<Entrant>,
     /// The key under which each entrant joined, and buys.
     visitors: Vec<VisitorId>,
+    /// The class with which each entrant joined.
+    classes: Vec<u8>,
+    /// The indexes of each lane's waiting visitors, in queue order.
+    lanes: Vec<VecDeque<usize>>,
+    /// Whether the guests of a purchase are named, which keeps them from joining again.
+    is_high_demand: bool,
     pass_ttl_ms: u32,
     /// Scheduled purchases: the time of the purchase, the visitor's index, and the time of admission.
     purchases: BinaryHeap<Reverse<(u64, usize, u64)>>,
@@ -112,6 +118,9 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
         now_ms: LOBBY_AT_MS,
         requests: 0,
         visitors: entrants.iter().map(|entrant| VisitorId(entrant.browser)).collect(),
+        classes: vec![0; entrants.len()],
+        lanes: Vec::new(),
+        is_high_demand: setting.is_high_demand,
         entrants,
         pass_ttl_ms: room.pass_ttl_ms,
         purchases: BinaryHeap::new(),
@@ -125,8 +134,8 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
         tally,
     };
     if setting.has_room {
-        let lanes = sim.fill_lobby(setting, &room, seed)?;
-        sim.admit(lanes)?;
+        sim.lanes = sim.fill_lobby(setting, &room, seed)?;
+        sim.admit()?;
     } else {
         sim.rush();
     }
@@ -168,7 +177,7 @@ impl Simulation<'_> {
             self.apply(entrant.shop, Command::JoinRoom { visitor, class, party });
             // A person who joins again keeps their place.
             if self.room()?.visitor_counts().joined > joined.len() as u64 {
-                self.visitors[index] = visitor;
+                (self.visitors[index], self.classes[index]) = (visitor, class);
                 joined.push(index);
             }
         }
@@ -201,7 +210,7 @@ impl Simulation<'_> {
     }
 
     /// Admits visitors as the admission actor would, until the event sells out or the queue is empty.
-    fn admit(&mut self, mut lanes: Vec<VecDeque<usize>>) -> anyhow::Result<()> {
+    fn admit(&mut self) -> anyhow::Result<()> {
         let mut pace = AdmissionPacer::new(self.room()?.plan().ceilings);
         while self.sold < self.seats && self.now_ms < OPEN_AT_MS + RUN_MAX_MS {
             self.wake_bots(false);
@@ -210,7 +219,12 @@ impl Simulation<'_> {
             let room = self.room()?;
             let counts = room.visitor_counts();
             if counts.waiting == 0 {
-                break;
+                // A tout who has yet to buy will join again.
+                self.wake_bots(true);
+                if self.purchases.is_empty() {
+                    break;
+                }
+                continue;
             }
             // The controller returns how many visitors should have been admitted in total. `active` counts those with
             // an unused pass, `used` has the admission times of this tick's buyers, and `busy` is in thousandths.
@@ -231,7 +245,9 @@ impl Simulation<'_> {
             });
             if up_to > counts.released {
                 self.apply(OPERATOR, Command::ReleaseVisitors { up_to });
+                let mut lanes = std::mem::take(&mut self.lanes);
                 lanes.iter_mut().for_each(|lane| self.find_admitted(lane));
+                self.lanes = lanes;
             }
         }
         self.wake_bots(true);
@@ -297,6 +313,9 @@ impl Simulation<'_> {
             if has_bought {
                 used.push(admitted_ms);
             }
+            if has_bought && matches!(entrant.kind, Kind::Bought | Kind::Reseller) && !self.is_high_demand {
+                self.join_again(index);
+            }
             if entrant.kind == Kind::Fan {
                 self.tally.fan_group(&entrant).bought += u64::from(has_bought);
                 self.tally.found_no_seats += u64::from(!has_bought);
@@ -306,7 +325,18 @@ impl Simulation<'_> {
         used
     }
 
-    /// Checks out as the shop does, which counts the tickets of each inbox. A fake visitor types an address of its own.
+    /// Gives up a used pass, and takes a new place at the back of the queue.
+    fn join_again(&mut self, index: usize) {
+        let (shop, visitor, class) = (self.entrants[index].shop, self.visitors[index], self.classes[index]);
+        if self.apply(shop, Command::LeaveRoom { visitor })
+            && self.apply(shop, Command::JoinRoom { visitor, class, party: 1 })
+            && let Some(status) = self.sale.room().and_then(|room| room.status(visitor, shop))
+        {
+            self.lanes[usize::from(status.lane)].push_back(index);
+        }
+    }
+
+    /// Checks out as the shop does, under the visitor's key and any address. A tout makes up a new one each time.
     fn buy(&mut self, entrant: &Entrant, visitor: VisitorId) -> bool {
         let mut tickets = u64::from(entrant.tickets);
         // A fan needs tickets for the whole party, but a tout takes whatever is left.
@@ -330,8 +360,9 @@ impl Simulation<'_> {
             order: OrderId(id),
             payment: PaymentReference::new(b"paid").expect("a short reference"),
         };
-        let tags = Tags { mail: entrant.inbox, mailbox: entrant.inbox, ..Tags::default() };
-        let contact = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![1], fingerprint: entrant.inbox, tags });
+        let inbox = if entrant.kind == Kind::Fan { entrant.inbox } else { id };
+        let tags = Tags { mail: inbox, mailbox: inbox, ..Tags::default() };
+        let contact = Arc::new(Envelope { master: 1, key: vec![1], sealed: vec![1], fingerprint: inbox, tags });
         let checkout = Service::DescribeBuyer {
             order: OrderId(id),
             hold: Some(HoldId(id)),

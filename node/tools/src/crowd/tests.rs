@@ -42,10 +42,11 @@ fn default_room_leaves_most_tickets_to_fans_and_excludes_fewer_than_high_demand(
 }
 
 #[test]
-fn second_place_at_another_shop_buys_nothing_more() {
-    let touts = Crowd { fans: 1, scripted: 0, farmed: 0, identities: 3, resellers: 0, ..CROWD };
-    let tally = run_once(&touts, "with a second shop", Tactic::AtOnce);
-    assert_eq!(tally.tickets[Kind::Bought as usize], 3 * 8);
+fn tout_who_joins_again_under_other_addresses_gets_one_limit_in_each_shop() {
+    let touts = Crowd { seats: 200, fans: 1, scripted: 0, farmed: 0, identities: 3, resellers: 0, ..CROWD };
+    let bought = |setting| run_once(&touts, setting, Tactic::AtOnce).tickets[Kind::Bought as usize];
+    assert_eq!(["defaults", "with a second shop"].map(bought), [3 * 8, 2 * 3 * 8]);
+    assert!(bought("fairness off") > 100);
 }
 
 #[test]

@@ -30,14 +30,6 @@ pub async fn start(
         let contact = contact(cx, part, held, problems);
         holders(cx, part, held, &contact.subject, problems);
         email = contact.mail;
-        // A fair room limits each inbox, so its signed-in buyers cannot use another address.
-        if sign_in::email(cx).is_some()
-            && !email.is_empty()
-            && !sign_in::is_signed_in_as(cx, &email)
-            && crate::queue::room(cx, part.id.event_id).await?.is_some_and(|room| room.slow_lane.is_some())
-        {
-            problems.add("email", cx.t("checkout.email_not_own"));
-        }
     }
     if !problems.is_empty() {
         return Ok(None);

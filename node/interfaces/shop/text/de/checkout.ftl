@@ -59,7 +59,6 @@ shop-checkout-name_missing = Geben Sie Ihren Namen ein.
 shop-checkout-email = E-Mail-Adresse
 shop-checkout-email_hint = Hierhin senden wir Ihre Tickets. Kein Konto nötig.
 shop-checkout-contact_hint = Damit der Veranstalter Sie erreichen kann. Kein Konto nötig.
-shop-checkout-email_not_own = Verwenden Sie für diese Veranstaltung die Adresse, mit der Sie sich angemeldet haben.
 shop-checkout-email_invalid = Geben Sie eine E-Mail-Adresse wie name@example.com ein.
 shop-checkout-too_long = Die Eingabe ist zu lang. Bitte kürzen Sie sie.
 shop-checkout-kept_days =

@@ -57,7 +57,6 @@ shop-checkout-name_missing = Enter your name.
 shop-checkout-email = Email address
 shop-checkout-email_hint = We send your tickets here. No account needed.
 shop-checkout-contact_hint = So that the organiser can reach you. No account needed.
-shop-checkout-email_not_own = For this event, use the address with which you signed in.
 shop-checkout-email_invalid = Enter an email address such as name@example.com.
 shop-checkout-too_long = This is too long. Please shorten it.
 shop-checkout-kept_days =

@@ -59,7 +59,6 @@ shop-checkout-name_missing = Introduzca su nombre.
 shop-checkout-email = Correo electrónico
 shop-checkout-email_hint = Aquí le enviaremos sus entradas. No necesita registrarse.
 shop-checkout-contact_hint = Para que el organizador pueda contactar con usted. No necesita registrarse.
-shop-checkout-email_not_own = Para este evento, use la dirección con la que inició sesión.
 shop-checkout-email_invalid = Introduzca una dirección de correo, por ejemplo nombre@example.com.
 shop-checkout-too_long = El texto es demasiado largo. Acórtelo.
 shop-checkout-kept_days =

@@ -59,7 +59,6 @@ shop-checkout-name_missing = Saisissez votre nom.
 shop-checkout-email = Adresse e-mail
 shop-checkout-email_hint = Nous y envoyons vos billets. Aucun compte n’est nécessaire.
 shop-checkout-contact_hint = Pour que l’organisateur puisse vous joindre. Aucun compte n’est nécessaire.
-shop-checkout-email_not_own = Pour cet événement, utilisez l’adresse avec laquelle vous avez ouvert votre session.
 shop-checkout-email_invalid = Saisissez une adresse e-mail, par exemple nom@example.com.
 shop-checkout-too_long = Ce texte est trop long. Veuillez le raccourcir.
 shop-checkout-kept_days =

@@ -43,7 +43,6 @@ shop-checkout-name_missing = 氏名を入力してください。
 shop-checkout-email = メールアドレス
 shop-checkout-email_hint = このアドレスにチケットをお送りします。会員登録は不要です。
 shop-checkout-contact_hint = 主催者からのご連絡に使用します。会員登録は不要です。
-shop-checkout-email_not_own = このイベントでは、ログインに使用したメールアドレスを入力してください。
 shop-checkout-email_invalid = name@example.comのような形式でメールアドレスを入力してください。
 shop-checkout-too_long = 文字数が多すぎます。短くしてください。
 shop-checkout-kept_days = この情報はイベントの{ $n }日後に消去されます。

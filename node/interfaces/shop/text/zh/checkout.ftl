@@ -41,7 +41,6 @@ shop-checkout-name_missing = 请输入姓名。
 shop-checkout-email = 电子邮箱
 shop-checkout-email_hint = 门票将发送到此邮箱，无需注册账号。
 shop-checkout-contact_hint = 便于主办方联系您，无需注册账号。
-shop-checkout-email_not_own = 购买本活动门票时，请使用您登录时的邮箱地址。
 shop-checkout-email_invalid = 请输入有效的邮箱地址，例如 name@example.com。
 shop-checkout-too_long = 内容过长，请缩短。
 shop-checkout-kept_days = 这些信息将在活动结束 { $n } 天后删除。
