@@ -159,6 +159,10 @@ features! {
     5 PartnersAwaitedCap "The event's cap on awaited payments applies to every partner except the box office.";
     5 ResalesWithinLimit "Resales that a buyer starts at the same time cannot exceed the ticket limit.";
     5 FairRooms "A new waiting room has a slow lane, one limit for each inbox, and aliases in its evidence.";
+    5 BuyersAcrossEvents "A buyer's limits count merged addresses together, and a shared code's in all its events.";
+    5 NamedVisitors "With high demand, every partner's visitors give their names, and buy only for those people.";
+    5 ClosedChannelsQueue "Nobody joins a waiting room through a channel whose quota is zero.";
+    5 CardPlaces "A yearly card takes a place when it enters, and that of a new membership needs one.";
     5 BookingDays "A bank transfer that was booked in time buys its seats although it is recorded later.";
     5 RefundPayees "A payment records which order each refund is for, so a lost dispute takes it off that order.";
     5 UnconfirmedRefunds "A refund that stopped without a final refusal is not paid in another way, unless that is forced.";

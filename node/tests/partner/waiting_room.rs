@@ -87,6 +87,23 @@ async fn places(node: &TestNode, partner: usize, visitors: &[u128]) -> Vec<Place
 }
 
 #[tokio::test]
+async fn join_many_slows_the_visitors_whom_join_would_challenge() {
+    let node = TestNode::open(4, 5).await;
+    node.add_event(EVENT).await;
+    let Command::OpenRoom(mut plan) = open_room(NOW_MS) else { unreachable!() };
+    plan.lanes.insert(0, LaneRules { channel: None, class: Some(255), weight: 1 });
+    node.apply_to(EVENT, Command::OpenRoom(plan)).await;
+    let many = JoinManyRequest {
+        event_id: EVENT,
+        visitors: (1..=50).map(bytes).collect(),
+        address_hashes: (1..=50).map(|it| bytes(if it < 50 { 1 } else { 2 })).collect(),
+        ..JoinManyRequest::default()
+    };
+    AdmissionServiceClient::new(node.channel.clone()).join_many(node.auth(many)).await.unwrap();
+    assert_eq!(Vec::from_iter(places(&node, 0, &[1, 49, 50]).await.iter().map(|it| it.lane)), [1, 0, 1]);
+}
+
+#[tokio::test]
 async fn batch_screens_each_join_and_returns_its_place() {
     let (node, mut client) = open_lobby().await;
     let mut joins = vec![JoinRequest { rejoin: true, ..join(EVENT, 99) }];

@@ -43,6 +43,7 @@ impl Sale {
             {
                 return Err(Rejection::UnknownTicket);
             }
+            self.check_registered(held.hold(), holders)?;
         }
         let _unused_id = self.orders.check_new(order)?;
         self.check_documents(order, hold, holders)?;

@@ -1,11 +1,12 @@
 //! `JoinRoom`: adds a visitor to the waiting room. A visitor who has already joined keeps their position.
 
 use crate::command::Request;
-use crate::ids::VisitorId;
+use crate::features::Feature;
+use crate::ids::{PartnerId, VisitorId};
 use crate::outcome::Done;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
-use crate::waiting_room::Arrival;
+use crate::waiting_room::{Arrival, QueueState};
 
 impl Sale {
     pub(crate) fn join_room(
@@ -15,9 +16,32 @@ impl Sale {
         class: u8,
         party: u8,
     ) -> Result<Done, Rejection> {
+        if self.is_high_demand() && self.has(Feature::NamedVisitors) && self.is_newcomer(visitor, request.partner) {
+            return Err(Rejection::DocumentNeeded);
+        }
+        self.add_visitor(request, visitor, class, party)
+    }
+
+    /// Returns whether a join would give the visitor a new position.
+    fn is_newcomer(&self, visitor: VisitorId, partner: PartnerId) -> bool {
+        self.room().is_some_and(|room| room.status(visitor, partner).is_none_or(|it| it.turn == QueueState::Left))
+    }
+
+    pub(super) fn add_visitor(
+        &mut self,
+        request: &Request<'_>,
+        visitor: VisitorId,
+        class: u8,
+        party: u8,
+    ) -> Result<Done, Rejection> {
         let phase = self.phase_at(self.now_ms);
         if phase == Phase::Closed {
             return Err(Rejection::NotOnSale { phase });
+        }
+        // Such a visitor could buy nothing, and would take the turn of one who can.
+        let is_shut_out = self.rules().channels.iter().any(|it| it.channel == request.channel && it.cap == 0);
+        if is_shut_out && self.has(Feature::ClosedChannelsQueue) && self.is_newcomer(visitor, request.partner) {
+            return Err(Rejection::ChannelQuota { left: 0 });
         }
         let arrival = Arrival { visitor, partner: request.partner, channel: request.channel, class, party };
         let done = self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))?;

@@ -10,6 +10,8 @@ use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::command::Request;
+use crate::features::Feature;
+use crate::hold::Hold;
 use crate::ids::VisitorId;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -43,7 +45,7 @@ impl Sale {
         if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
             // The visitor joined through another partner, or their turn is over. Answer as for an ordinary join, which
             // creates no new position until the visitor has left, so there are no names to store.
-            return self.join_room(request, visitor, class, party).and(no_seats());
+            return self.add_visitor(request, visitor, class, party).and(no_seats());
         }
         let mut outdated = Vec::new();
         for (at, holder) in (0_u16..).zip(holders) {
@@ -73,7 +75,7 @@ impl Sale {
         }
         // The number that the new visitor is about to get.
         let number = room.visitor_counts().joined as u32;
-        self.join_room(request, visitor, class, party)?;
+        self.add_visitor(request, visitor, class, party)?;
 
         for envelope in outdated {
             self.vault.remove(envelope);
@@ -91,6 +93,17 @@ impl Sale {
             && self.vault.terms().real_names
             && !self.seating.has_inventory()
             && self.tickets_by_holder(document).any(|it| self.ticket(it).is_ok())
+    }
+
+    /// With high demand, checks that a hold is for the people whom its visitor registered.
+    pub(super) fn check_registered(&self, hold: &Hold, holders: &[(u16, Arc<Envelope>)]) -> Result<(), Rejection> {
+        let room = self.room().filter(|_| self.is_high_demand() && self.has(Feature::NamedVisitors));
+        match room.and_then(|room| room.status(VisitorId(hold.buyer.0), hold.partner)) {
+            Some(visitor) if holders.iter().any(|(_, it)| !self.is_registered(visitor.number, it)) => {
+                Err(Rejection::NamesDiffer)
+            }
+            _ => Ok(()),
+        }
     }
 
     /// Returns whether a holder has the name and the document of someone whom this visitor registered.

@@ -119,6 +119,7 @@ impl Shop {
             priority_class: visitors.first().map_or(0, |first| class_of(*first)),
             party_sizes: visitors.iter().copied().map(party_size_of).collect(),
             enqueue_tokens: self.enqueue_tokens(partner, event_id, visitors),
+            ..Default::default()
         };
         let mut admission = self.admission_client(node);
         let call = admission.join_many(self.request_as(partner, message));

@@ -186,6 +186,12 @@ impl AdmissionService for Admission {
         if message.enqueue_tokens.len() > visitors.len() {
             violations.add("enqueue_tokens", "must not have more entries than there are visitors");
         }
+        for (field, hashes) in [("address_hashes", &message.address_hashes), ("device_hashes", &message.device_hashes)]
+        {
+            if !hashes.is_empty() && hashes.len() != visitors.len() {
+                violations.add(field, "must be empty, or have one entry for each visitor");
+            }
+        }
         violations.finish(()).map_err(status::bad_request)?;
         let identity = CallerIdentity::of(&caller);
         let parties = party_sizes(&message)?;
@@ -212,13 +218,19 @@ impl AdmissionService for Admission {
                     continue;
                 }
             };
-            let join = JoinRequest {
+            let hash = |hashes: &[bytes::Bytes]| hashes.get(at as usize).cloned().unwrap_or_default();
+            let mut join = JoinRequest {
                 event_id: message.event_id,
                 visitor: reader::encode_id(*visitor),
                 priority_class,
                 party_size,
+                address_hash: hash(&message.address_hashes),
+                device_hash: hash(&message.device_hashes),
                 ..JoinRequest::default()
             };
+            if !policy.requires_token() {
+                partners.screen_without_challenge(caller.partner, *visitor, &mut join);
+            }
             join.to_record(identity, &mut records).map_err(status::bad_request)?;
             indexes.push(at);
         }

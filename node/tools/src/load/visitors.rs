@@ -49,7 +49,7 @@ impl WaitingRoomClient {
                 visitors: batch.iter().map(|(id, _)| bytes(id)).collect(),
                 priority_class: class,
                 party_sizes: batch.iter().map(|(_, party)| (*party).into()).collect(),
-                enqueue_tokens: Vec::new(),
+                ..Default::default()
             };
             let call = self.0.call(request);
             let reply = call.await?.map_err(give_up)?;

@@ -1,6 +1,8 @@
 //! Tests a fair room: its slow lane, its smaller passes, and the aliases that every new room has.
 
-use onsale_domain::command::SetRoom;
+use onsale_domain::command::{HoldLine, PlaceHold, SetRoom};
+use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::rules::ChannelRules;
 use onsale_domain::waiting_room::options::SLOW_CLASS;
 
 use super::*;
@@ -80,6 +82,57 @@ fn high_demand_keeps_the_slow_lane_of_a_fair_room() {
     let shop = &mut with_lobby(NEWEST_LEVEL);
     set_fairness(shop, true);
     set_high_demand(shop, true).unwrap();
-    arrive(shop, ADA.0, SLOW_CLASS);
+    shop.run(Service::JoinWithNames { visitor: ADA, class: SLOW_CLASS, holders: vec![with_document("Ada")] });
     assert_eq!((weights(&shop.sale), status(shop).lane), (vec![1_000, 1], 1));
+}
+
+#[test]
+fn visitor_who_joins_again_has_the_limit_of_one_pass() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    shop.run(Service::SetRoomFairness { is_fair: true, scarce_pass_tickets: Some(2), alias_secret: [3; 32] });
+    (1..3).for_each(|visitor| arrive(shop, visitor, 0));
+    admit(shop);
+    let order = shop.buy(2, "");
+    shop.run(Command::LeaveRoom { visitor: ADA });
+    arrive(shop, ADA.0, 0);
+    admit(shop);
+    shop.sale = Sale::restore(shop.sale.export()).unwrap();
+    let hold = |shop: &mut Shop| {
+        let (hold, lines) = (HoldId(shop.next_id()), &[HoldLine::General { section: 1, quantity: 1 }]);
+        let buyer = BuyerId(ADA.0);
+        let place = PlaceHold { hold, buyer, ttl_ms: 0, lines, seats: &[], sections: &[], token: None, options: None };
+        shop.apply(Command::PlaceHold(place))
+    };
+    assert_eq!(hold(shop), Err(Rejection::LimitPerBuyer { limit: 2, already: 2 }));
+    shop.refund(order, &[0]).unwrap();
+    hold(shop).unwrap();
+}
+
+#[test]
+fn high_demand_sells_only_to_people_who_were_named_in_the_queue() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    set_high_demand(shop, true).unwrap();
+    assert_eq!(shop.apply(Command::JoinRoom { visitor: ADA, class: 0, party: 1 }), Err(Rejection::DocumentNeeded));
+    join(shop, ADA.0, &["Ada"]).unwrap();
+    admit(shop);
+    let hold = shop.hold(0, 1, "");
+    for (name, result) in [("Bob", Err(Rejection::NamesDiffer)), ("Ada", Ok(()))] {
+        let (order, holders) = (OrderId(hold.0), vec![(0, with_document(name))]);
+        assert_eq!(
+            shop.apply(Service::DescribeCheckout { order, hold: Some(hold), contact: None, holders, group: 0 }),
+            result
+        );
+    }
+}
+
+#[test]
+fn channel_without_a_quota_adds_no_visitors() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    let mut rules = shop.sale.rules().clone();
+    let closed =
+        |channel| ChannelRules { channel: onsale_domain::ids::ChannelId(channel), floor: 0, cap: 0, hold_ttl_ms: 0 };
+    rules.channels = vec![closed(0), closed(1)];
+    shop.run(Command::SetRules(Box::new(rules)));
+    let join = Command::JoinRoom { visitor: ADA, class: 0, party: 1 };
+    assert_eq!(shop.apply(join), Err(Rejection::ChannelQuota { left: 0 }));
 }

@@ -11,7 +11,7 @@ use onsale_auth::bugs::{Bug, planted};
 use onsale_auth::captcha::{ChallengeScope, Submission};
 use onsale_auth::challenge::Solution;
 use onsale_auth::risk::{HARDNESS_MIN, JoinAttempt, Verdict};
-use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
 use onsale_domain::rejection::PassFault;
 use onsale_domain::waiting_room::options::SLOW_CLASS;
 use onsale_engine::feature_flags::Buyer;
@@ -87,6 +87,21 @@ impl Partners {
             _ => flag.observe_join(is_on),
         }
         result
+    }
+
+    /// Screens a visitor who cannot answer a challenge, and so joins the slow class instead of getting one.
+    pub(crate) fn screen_without_challenge(&self, partner: PartnerId, visitor: VisitorId, message: &mut JoinRequest) {
+        let event = SaleId(message.event_id);
+        let (address, device) = (limit_key(&message.address_hash), limit_key(&message.device_hash));
+        // No state is created for unknown events.
+        if (address.is_some() || device.is_some()) && !self.has_event(event) {
+            return;
+        }
+        let verdict = self.risk.judge(&JoinAttempt { event, partner, visitor, address, device, now: Instant::now() });
+        let captcha = self.config.captchas.find(event, partner);
+        if verdict != Verdict::Welcome || captcha.is_some_and(|it| it.config.asks == ChallengeScope::Everybody) {
+            message.priority_class = SLOW_CLASS.into();
+        }
     }
 
     /// Determines the visitor's challenge. `flag_hardness` is set if a feature flag also challenges low-risk visitors.

@@ -54,6 +54,12 @@ fn effects(feature: Feature) -> Vec<Effect> {
         }),
         ImportMappings => vec![],
         FairRooms => vec![],
+        BuyersAcrossEvents => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
+        NamedVisitors => when(|sale, _| is_selling(sale) && sale.is_high_demand()),
+        ClosedChannelsQueue => when(|sale, _| {
+            is_selling(sale) && sale.room().is_some() && sale.rules().channels.iter().any(|it| it.cap == 0)
+        }),
+        CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
         ResalesWithinLimit => when(|sale, _| resells(sale) && sale.limits_inboxes()),
         PartnersAwaitedCap => when(|sale, _| {
             is_selling(sale) && (sale.policy().bank_transfer.is_some() || sale.policy().slow_payment_ms > 0)
