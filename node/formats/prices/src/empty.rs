@@ -1,4 +1,4 @@
-//! Finds conditions whose list is empty, such as `codes = []`. They match nobody, whereas an omitted key matches all.
+//! Finds conditions that are empty, such as `codes = []` or `slot = {}`. They match nobody, whereas an omitted key matches all.
 //!
 //! A sale cannot tell the two apart, so the parser states the consequence instead: a rule has no budget, a ticket type
 //! has no price, a fee is left out, and whatever has no codes awaits generated or imported ones.
@@ -11,7 +11,7 @@ use crate::{ParseErrors, PriceList};
 /// The conditions of a price list, by table.
 const PRICE_CONDITIONS: [(&str, &[&str]); 3] = [
     ("type", &["codes", "members", "channels"]),
-    ("rule", &["codes", "members", "channels", "types"]),
+    ("rule", &["codes", "members", "channels", "types", "slot"]),
     ("fee", &["channels", "types"]),
 ];
 /// The conditions of a policy, by table.
@@ -22,13 +22,14 @@ const POLICY_CONDITIONS: [(&str, &[&str]); 4] = [
     ("question", &["types"]),
 ];
 
-pub(crate) fn is_empty_list(value: &Value<'_>) -> bool {
-    value.get_ref().as_array().is_some_and(|list| list.is_empty())
+fn is_empty(value: &Value<'_>) -> bool {
+    let value = value.get_ref();
+    value.as_array().is_some_and(|list| list.is_empty()) || value.as_table().is_some_and(|table| table.is_empty())
 }
 
-/// Returns whether one of these keys has an empty list.
-pub(crate) fn has_empty_list(fields: &mut Fields<'_, '_>, keys: &[&'static str]) -> bool {
-    keys.iter().any(|key| fields.get(key).is_some_and(is_empty_list))
+/// Returns whether one of these keys has an empty list or table.
+pub(crate) fn has_empty_value(fields: &mut Fields<'_, '_>, keys: &[&'static str]) -> bool {
+    keys.iter().any(|key| fields.get(key).is_some_and(is_empty))
 }
 
 impl PriceList {
@@ -56,7 +57,7 @@ fn check(source: &str, conditions: &[(&'static str, &[&'static str])]) -> Result
                 continue;
             };
             for key in *keys {
-                if let Some(value) = row.get(key).filter(|it| is_empty_list(it)) {
+                if let Some(value) = row.get(key).filter(|it| is_empty(it)) {
                     let message = format!("`{name}.{key}` is empty: add an entry, or remove the key to allow all");
                     reader.error(value.span(), message);
                 }
@@ -79,6 +80,7 @@ mod tests {
         }
         assert_eq!(check_policy_conditions("notifications = []\nentry.doors = 'north'\nbatch = 1"), Ok(()));
         assert!(PriceList::has_empty_condition("[[rule]]\ncodes = []"));
+        assert!(PriceList::has_empty_condition("[[rule]]\n[rule.slot]"));
         assert!(!PriceList::has_empty_condition("fee = []\n[[rule]]\ncodes = ['A']"));
     }
 }

@@ -2,7 +2,7 @@
 
 use onsale_domain::price::{Fee, FeePer};
 
-use super::empty::has_empty_list;
+use super::empty::has_empty_value;
 use super::fields::{Reader, Value};
 use super::read::one_of;
 use super::rule::{self, Scope};
@@ -40,7 +40,7 @@ pub fn read(value: &Value<'_>, scope: &Scope<'_>, tax_ppm: u32, reader: &mut Rea
             reader.error(value.span(), message);
         }
     }
-    let is_charged = !has_empty_list(&mut fields, &["channels", "types"]);
+    let is_charged = !has_empty_value(&mut fields, &["channels", "types"]);
     fields.finish(reader);
     is_charged.then_some(fee)
 }

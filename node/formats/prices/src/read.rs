@@ -11,7 +11,7 @@ use onsale_units::message;
 use onsale_units::text::Names;
 use toml::de::DeTable;
 
-use super::empty::has_empty_list;
+use super::empty::has_empty_value;
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::list::PriceList;
 use super::rule::{self, Scope};
@@ -235,7 +235,7 @@ fn ticket_types(fields: &mut Fields<'_, '_>, tax_ppm: u32, reader: &mut Reader<'
         let max = fields.get("most").and_then(|max| reader.count(max, 1..1_001));
         let names = names(fields.get("name"), &id, reader);
         let (from_ms, until_ms) = reader.period(&mut fields);
-        unsold.extend(has_empty_list(&mut fields, &["members", "channels"]).then_some(types.len()));
+        unsold.extend(has_empty_value(&mut fields, &["members", "channels"]).then_some(types.len()));
         types.push(TicketType {
             names,
             id,

@@ -11,7 +11,7 @@ use onsale_domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
 use onsale_domain::promo_codes::UNLIMITED;
 use onsale_units::text::Names;
 
-use super::empty::has_empty_list;
+use super::empty::has_empty_value;
 use super::fields::{Fields, Reader, Value, lowercase_non_ascii};
 use super::section::Sections;
 use super::slot::Slot;
@@ -116,7 +116,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         // Whether returned tickets restore the rule's limits.
         reopens: reopens.and_then(|flag| reader.flag(flag)).unwrap_or(true),
     };
-    if has_empty_list(&mut fields, &["members", "channels", "types"]) {
+    if has_empty_value(&mut fields, &["members", "channels", "types", "slot"]) {
         limits.budget = Some(0);
     }
     // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
@@ -243,7 +243,7 @@ pub fn audience(fields: &mut Fields<'_, '_>, reader: &mut Reader<'_>) -> Audienc
         _ => reader.count(uses, LIMIT_RANGE),
     });
     Audience {
-        uses_per_code: uses_per_code.or(has_empty_list(fields, &["codes"]).then_some(UNLIMITED)),
+        uses_per_code: uses_per_code.or(has_empty_value(fields, &["codes"]).then_some(UNLIMITED)),
         channels: channels(fields.get("channels"), reader),
         members: fields.get("members").map_or(Vec::new(), |names| ids(names, "to allow every buyer", reader)),
         codes: {

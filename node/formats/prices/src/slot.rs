@@ -128,7 +128,8 @@ impl Slot {
         } else if (from_min, until_min) == (DAY_MINUTES, 0) {
             reader.warn(value.span(), "a slot from 24:00 until 00:00 never applies");
         } else if fields.entries().is_empty() {
-            let message = "the slot is empty: add `weekdays`, `from` or `until`, or remove the key";
+            let message =
+                "the slot is empty, so the rule never applies: add `weekdays`, `from` or `until`, or remove the key";
             reader.warn(value.span(), message);
         }
         fields.finish(reader);

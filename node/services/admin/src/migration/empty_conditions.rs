@@ -69,6 +69,15 @@ mod tests {
     use super::*;
 
     #[test]
+    fn empty_slot_gives_no_discount_any_more() {
+        let source = "currency = 'EUR'\nzone = 'UTC'\nprices.A = 5\ntype.id = 'adult'
+            rule = { id = 'x', kind = 'percent', off = 9, slot = {} }";
+        let earlier = price_list::read(&source.replace("{}", "{ from = '00:00' }")).unwrap().list;
+        let list = corrected(&PriceList { list: earlier, source: source.into() }).unwrap().list;
+        assert_eq!(list.limits[0].budget, Some(0));
+    }
+
+    #[test]
     fn stored_list_is_corrected_once() {
         let source = "currency = 'EUR'\nprices.A = 5
             type = [{ id = 'adult' }, { id = 'staff', members = [] }, { id = 'guest', codes = [] }]
