@@ -6,6 +6,7 @@
 mod benefits;
 mod cards;
 mod period;
+mod places;
 mod presale;
 
 pub use benefits::{Member, Visit};
@@ -40,6 +41,8 @@ pub struct Plan {
     pub term: Term,
     /// The member tickets that one card buys for one event.
     pub tickets_per_event: u16,
+    /// A card enters only while the event has a place left. Needs `Feature::CardPlaces`.
+    pub needs_place: bool,
     /// The events that a card enters without a ticket, or `None` for all of the organiser's.
     pub entry: Option<BTreeSet<SaleId>>,
     /// Sorted pairs of a timestamp and the offset of local time from then on.
@@ -68,7 +71,7 @@ pub struct Memberships {
     visits: Table<CardKey, Visit>,
 }
 
-stored!(Plan: class term tickets_per_event entry offsets);
+stored!(Plan: class term tickets_per_event [722: 1 needs_place] entry offsets);
 stored!(MembershipChange: 1 Plan { plan }, 2 Cards { cards });
 stored!(Memberships: plan cards last_day classes claims holds_by_card cards_by_hold visits);
 
@@ -81,6 +84,11 @@ impl Plan {
             && self.entry.as_ref().is_none_or(|it| it.len() <= EVENTS_MAX)
             && self.offsets.len() <= OFFSETS_MAX
             && self.offsets.is_sorted()
+    }
+
+    /// Returns whether its cards enter any event without a ticket.
+    pub fn enters_events(&self) -> bool {
+        self.entry.as_ref().is_none_or(|it| !it.is_empty())
     }
 
     pub fn admits_to(&self, event: SaleId) -> bool {

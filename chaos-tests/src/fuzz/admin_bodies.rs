@@ -314,7 +314,7 @@ fn check_revision(request: onsale_api::revision::RevisePlan) -> Result<(), Probl
 }
 
 fn check_membership(terms: onsale_api::members::MembershipTerms) -> Result<(), Problem> {
-    terms.into_plan(&Default::default(), 0).map(drop)
+    terms.into_plan(&Default::default(), 0, true).map(drop)
 }
 
 fn assert_valid_name(name: &str) {

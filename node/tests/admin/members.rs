@@ -82,6 +82,13 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     );
     assert_eq!(scan(node, lounge, &code), "product");
     assert_eq!([(); 2].map(|()| scan(node, event, &code)), ["", "already_redeemed"]);
+    let terms = TERMS.replace('}', r#", "needs_place": false}"#);
+    node.put(&format!("/v1/events/{plan}/membership-plan"), &terms);
+    node.put(&format!("/v1/events/{plan}/membership-plan"), TERMS);
+    let mut listed = node.get(&format!("/v1/events/{plan}/unsafe-settings"));
+    let fix = listed["settings"][0]["fix"].take();
+    node.put(&text(&fix["path"]), &fix["body"].to_string());
+    assert_eq!(node.get("/v1/membership-plans")["plans"][0]["terms"]["needs_place"], true);
     for (change, reason) in [
         (r#"{"is_ended": true}"#, "canceled"),
         (r#"{"is_ended": false, "valid_from": "2020-01-01", "valid_until": "2020-12-31"}"#, "invalid_time"),

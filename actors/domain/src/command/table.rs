@@ -378,8 +378,9 @@ with_organiser_commands! {
         seasons: sale.check_unclaimed(*order),
         apply: sale.describe_buyer(request, (*order, *hold, *group), contact, holders, (*check, *is_transfer), changes);
     142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
-        { hold: HoldId, inbox: crate::buyer_limits::Inbox }
-        seasons: sale.check_unpinned_hold(*hold, partner), apply: sale.drop_used_discounts(partner, *hold, *inbox);
+        { hold: HoldId, inbox: crate::buyer_limits::Inbox } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
+        seasons: sale.check_unpinned_hold(*hold, partner),
+        apply: sale.drop_used_discounts(partner, *hold, *inbox, used_elsewhere);
     143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
         { resets: u32, orders: crate::invoicing::FiledInvoices }
         seasons: Ok(()), apply: sale.record_invoices(*resets, orders);
@@ -432,8 +433,8 @@ with_organiser_commands! {
         { hold: HoldId, member: Option<Box<crate::memberships::Member>> }
         seasons: Ok(()), apply: sale.attach_member(partner, *hold, member.as_deref());
     159 RecordVisit "record_visit" Operator Neither Repeated Other 4 =>
-        { card: u64, visit: crate::memberships::Visit }
-        seasons: Ok(()), apply: sale.record_visit(*card, *visit);
+        { card: u64, visit: crate::memberships::Visit } [1 needs_place: bool => CardPlaces]
+        seasons: Ok(()), apply: sale.record_visit(*card, *visit, *needs_place, changes);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
         // The command runs the season checks itself, because its quote needs them too.

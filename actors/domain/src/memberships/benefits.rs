@@ -217,16 +217,19 @@ impl Sale {
         }
     }
 
-    /// A card enters once a day, and again after an exit was scanned.
-    pub(crate) fn put_visit(&mut self, card: CardKey, visit: Visit) -> Result<(), Rejection> {
+    /// Returns whether a scan is new. A card enters once a day, and again after an exit was scanned.
+    pub(crate) fn check_visit(&self, card: CardKey, visit: Visit) -> Result<bool, Rejection> {
         let today = self.memberships().and_then(|it| it.visits.get(card)).filter(|last| last.day >= visit.day);
         if today.map_or(visit.is_exit, |last| last == visit) {
-            return Ok(());
+            return Ok(false);
         }
         if !visit.is_exit && today.is_some_and(|last| !last.is_exit) {
             return Err(Rejection::EntryRefused);
         }
+        Ok(true)
+    }
+
+    pub(crate) fn put_visit(&mut self, card: CardKey, visit: Visit) {
         self.memberships_mut().visits.set(card, visit);
-        Ok(())
     }
 }

@@ -218,6 +218,12 @@ impl Seating {
         roles.check_heads(&roles.primary_places(places.as_slice()), spare)
     }
 
+    /// Returns whether a section is sold place by place: it is no pass, add-on, table or leg, and is not withdrawn.
+    pub(crate) fn is_ordinary(&self, section: u16) -> bool {
+        !self.is_withdrawn(section)
+            && self.roles.as_ref().is_none_or(|roles| matches!(roles.role(section), Role::Plain))
+    }
+
     pub(crate) fn is_add_on(&self, section: u16) -> bool {
         self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section))
     }

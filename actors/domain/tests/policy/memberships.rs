@@ -23,6 +23,7 @@ fn set_months(shop: &mut Shop, months: u16) {
         class: club(),
         term: Term::FromPurchase { months },
         tickets_per_event: 2,
+        needs_place: true,
         entry: None,
         offsets: Vec::new(),
     });

@@ -102,3 +102,32 @@ fn name_of_a_timed_product_stands_for_its_slots_except_in_entry_rules() {
     let policy = museum().parse_policy("addition = { section = 'Yearly card', with = ['entry', 'Entry'] }");
     assert_eq!(policy.unwrap().inventory.additions[0].with, Vec::from_iter(1..=48_u16));
 }
+
+#[test]
+fn membership_card_takes_a_place_of_the_current_slot() {
+    use onsale_domain::command::Service;
+    use onsale_domain::memberships::Visit;
+    use onsale_domain::rejection::Rejection::SoldOut;
+
+    let mut event = TestEvent::new(
+        "museum",
+        "[[section]]\nname = 'Entry'\nplaces = 2\ndays = ['2083/3/2']\ntimes = ['11:00', '12:00']\n\
+         [[section]]\nname = 'Yearly card'\nplaces = 1",
+        "time_zone = 'UTC'\nslots.lasts = '1 h'",
+        SaleRules::default(),
+        "2083-03-02T11:00Z",
+    )
+    .open();
+    let scan = |event: &mut TestEvent, card, is_exit, needs_place| {
+        let visit = Visit { day: 1, scan_id: event.next_id() as u64, is_exit };
+        event.apply(Service::RecordVisit { card, visit, needs_place }).map(drop)
+    };
+    scan(&mut event, 1, false, true).unwrap();
+    assert_eq!(event.left(SLOT), 1);
+    event.buy(&[event.standing(SLOT, 1)]).unwrap();
+    assert!(matches!(scan(&mut event, 2, false, true), Err(SoldOut { .. })));
+    // A card keeps its place after an exit, and one of an earlier release needs none.
+    for (card, is_exit, needs_place) in [(1, true, true), (1, false, true), (3, false, false)] {
+        scan(&mut event, card, is_exit, needs_place).unwrap();
+    }
+}

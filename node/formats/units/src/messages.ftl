@@ -109,6 +109,8 @@ console-detail-duration-days = { $count } days
 console-detail-duration-hours = { $count } h
 console-detail-duration-minutes = { $count } min
 console-detail-duration-seconds = { $count } s
+console-detail-event-past = { $name } is in the past. Check the year. To record a past event, create it without a date, and then set that
+console-detail-event-unpriced = the event has no prices, so the shop could sell nothing. Set them first
 console-detail-event-holds = cannot delete the event: buyers are holding seats. Try again when their holds have ended
 console-detail-first-link = this link has already been used or is more than 30 minutes old. Sign in with the key that was printed with it
 console-detail-gate-blocked = the ticket is up for resale, its payment is disputed, or its group is incomplete
@@ -296,6 +298,7 @@ console-detail-mapping-invalid = the mapping is not valid: { $cause }
 console-detail-members-early = the membership starts on { $date }
 console-detail-members-ended = the membership has ended or was refunded
 console-detail-members-expired = the membership expired on { $date }
+console-detail-members-full = all places are taken, so the card cannot enter now
 console-detail-members-inside = the card has already entered today, and no exit was scanned
 # $text is cut to 40 characters.
 console-detail-members-levels = the file lists several kinds of membership. Map "{ $text }" to "{ $plan }", or to skip
@@ -420,6 +423,7 @@ console-detail-questions-date = the answer to { $name } must be a date like 1990
 console-detail-questions-id = use only letters, digits, hyphens and underscores
 console-detail-questions-long = use at most { $count } characters
 # $name is quoted.
+console-detail-questions-missing = { $name } needs an answer
 console-detail-questions-place = the answer to { $name } has the wrong place: use 0 for a question about the order, and otherwise a ticket's position
 # $name is quoted.
 console-detail-questions-text = the answer to { $name } must be one line of at most { $count } characters
@@ -719,6 +723,13 @@ console-detail-unsafe-groups = buyers can complete a group and then return their
 console-detail-unsafe-groups_fix = allow no returns of group tickets in new orders
 console-detail-unsafe-email = buyers are not sent their tickets by email
 console-detail-unsafe-email_fix = also send email to buyers
+console-detail-unsafe-cards = these cards enter an event whose places are all taken, so it can be overfull
+console-detail-unsafe-cards_fix = admit a card only while a place is left
+console-detail-unsafe-empty = the policy has an empty condition, such as doors = [], which allows everything
+console-detail-unsafe-empty_fix = under Prices and rules › Advanced, fill it in, or remove it if you mean to allow everything
+console-detail-unsafe-rate = partners have no rate limit, so one of them can overload a node for all
+console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, to 20,000 calls a second on each node
+console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration
 console-detail-unsafe-metrics = anybody who reaches the console's address can read all sales figures at /metrics
 console-detail-unsafe-metrics_fix = require a key. Give Prometheus one first, or its scrape stops
 console-detail-unsafe-factor = the password of a manager or an operator is enough to redirect money

@@ -56,6 +56,12 @@ pub const OPEN_RESERVATION_MS: u64 = 86_400_000;
 
 /// Whether a buyer may pass on a membership card, which is personal, or a gift card, whose code is its value.
 pub const CARD_TRANSFER: &str = "none";
+/// Whether a yearly card enters only while the event has a place left.
+pub const CARD_NEEDS_PLACE: bool = true;
+/// Whether a season ticket has one code and one email for all its dates.
+pub const ONE_SEASON_CODE: bool = true;
+/// The calls, and apart from them the reads, that one partner may make on a node in a second.
+pub const PARTNER_CALLS_PER_S: u32 = 20_000;
 /// Whether a waiting room has a slow lane, prefers visitors who sign in, and limits each inbox to one pass.
 pub const ROOM_IS_FAIR: bool = true;
 /// The tickets that a waiting room's pass allows.

@@ -33,6 +33,8 @@ pub struct MembershipTerms {
     /// A card enters all of the organiser's events.
     #[serde(default)]
     pub enters_all: bool,
+    /// A card enters only while the event has a place left. If omitted, it stays as it is, and is true for a new plan.
+    pub needs_place: Option<bool>,
 }
 
 #[derive(Serialize, JsonSchema)]
@@ -138,7 +140,8 @@ pub fn parse_period(from: &str, until: &str) -> Result<Period, Problem> {
 }
 
 impl MembershipTerms {
-    pub fn into_plan(self, zone: &Zone, now_ms: u64) -> Result<Plan, Problem> {
+    /// `needs_place` applies if the terms omit it.
+    pub fn into_plan(self, zone: &Zone, now_ms: u64, needs_place: bool) -> Result<Plan, Problem> {
         let term = match (self.months, &self.valid_from, &self.valid_until) {
             (Some(months), None, None) => Some(Term::FromPurchase { months }),
             (None, Some(from), Some(until)) => Some(Term::Fixed { period: parse_period(from, until)? }),
@@ -156,6 +159,7 @@ impl MembershipTerms {
             class,
             term,
             tickets_per_event: self.tickets_per_event,
+            needs_place: self.needs_place.unwrap_or(needs_place),
             entry: (!self.enters_all).then(|| self.entry_events.into_iter().map(SaleId).collect()),
             offsets: zone.offsets_from(now_ms as i64, OFFSET_CHANGES),
         })
@@ -176,6 +180,7 @@ impl From<&Plan> for MembershipTerms {
             tickets_per_event: plan.tickets_per_event,
             entry_events: plan.entry.iter().flatten().map(|it| it.0).collect(),
             enters_all: plan.entry.is_none(),
+            needs_place: Some(plan.needs_place),
         }
     }
 }

@@ -170,7 +170,8 @@ impl Admin {
             CardStatus::Active if !may_enter => Verdict::refusal(Reason::Product, message!("members.no_entry")),
             CardStatus::Active => {
                 let visit = Visit { day: found.today, scan_id: request.scan_id_or(key), is_exit: request.exit };
-                self.record_visit(event_id, Service::RecordVisit { card: card.key, visit }).await?
+                let needs_place = found.plan.needs_place;
+                self.record_visit(event_id, Service::RecordVisit { card: card.key, visit, needs_place }).await?
             }
         };
         Ok(Some(Verdict { ticket_type: row.plan, place: row.card, holder: row.name, ..verdict }))
@@ -182,6 +183,9 @@ impl Admin {
             Ok(_) => Ok(Verdict { passes: true, ..Verdict::default() }),
             Err(Refusal::Problem(it)) if is(&it, Rejection::EntryRefused) => {
                 Ok(Verdict::refusal(Reason::AlreadyRedeemed, message!("members.inside")))
+            }
+            Err(Refusal::Problem(it)) if is(&it, Rejection::SoldOut { free: 0, held: 0, next_deadline_ms: 0 }) => {
+                Ok(Verdict::refusal(Reason::Rules, message!("members.full")))
             }
             Err(Refusal::Problem(it)) if is(&it, Rejection::DocumentNeeded) => {
                 Ok(Verdict::refusal(Reason::Product, message!("members.no_entry")))

@@ -63,7 +63,13 @@ impl Admin {
         key: IdempotencyKey,
         terms: MembershipTerms,
     ) -> Answer<Applied> {
-        let plan = Arc::new(terms.into_plan(&self.zone(event_id), self.now_ms())?);
+        let kept = self.query(event_id, |sale, _| sale.membership_plan().map(|it| it.needs_place)).await?;
+        let default = kept.unwrap_or(self.has_safe_defaults() && onsale_api::defaults::CARD_NEEDS_PLACE);
+        let plan = Arc::new(terms.into_plan(&self.zone(event_id), self.now_ms(), default)?);
+        if plan.needs_place {
+            self.require_level(onsale_domain::Feature::CardPlaces.level())?;
+        }
+        let choice = (default && !plan.needs_place).then_some("yearly cards beyond the capacity");
         let entry = self.event_entry(event_id)?;
         let is_undated = entry.starts_at_ms == 0;
         let is_suitable = self.query(event_id, move |sale, _| {
@@ -78,14 +84,15 @@ impl Admin {
                 whose policy has an empty [returns] table. Create a new event for it";
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
         }
-        if self.query(event_id, |sale, _| sale.membership_plan().is_none()).await? {
+        if kept.is_none() {
             self.forbid_card_transfers(caller, event_id, key).await?;
         }
         // The list comes first, because readers skip an event that is not a plan.
         let (event, key) = (SaleId(event_id), IdempotencyKey(0));
         self.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event }).await?;
         let change = MembershipChange::Plan { plan };
-        self.run_service(event_id, key, Service::ChangeMemberships { change }).await
+        let set = Box::pin(self.run_service(event_id, key, Service::ChangeMemberships { change }));
+        self.choose_unsafely(&entry.organiser, choice.as_slice(), set).await
     }
 
     pub async fn change_membership(

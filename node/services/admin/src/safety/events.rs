@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::listing::{DraftAccess, Listing};
+use onsale_api::members::MembershipTerms;
 use onsale_api::operation::Answer;
 use onsale_api::safety::{SafetyFix, UnsafeSetting};
 use onsale_api::terms::TermsDefaults;
@@ -23,6 +24,8 @@ struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
     has_unfair_room: bool,
+    /// The terms of a membership plan whose cards enter beyond an event's capacity.
+    uncounted_cards: Option<MembershipTerms>,
 }
 
 impl Facts {
@@ -33,6 +36,10 @@ impl Facts {
             has_unfair_room: sale.room().is_some()
                 && !sale.after_sale_header().room_options.is_fair
                 && !sale.is_high_demand(),
+            uncounted_cards: sale
+                .membership_plan()
+                .filter(|plan| plan.enters_events() && !plan.needs_place)
+                .map(|plan| MembershipTerms::from(&**plan)),
         })
     }
 }
@@ -91,6 +98,10 @@ impl Admin {
             let fix = ("PUT", "/queue/options", json!({ "fair": true }));
             add("unfair_room", message!("unsafe.room"), message!("unsafe.room_fix"), fix);
         }
+        if let Some(terms) = facts.uncounted_cards {
+            let fix = ("PUT", "/membership-plan", json!(MembershipTerms { needs_place: Some(true), ..terms }));
+            add("cards_beyond_capacity", message!("unsafe.cards"), message!("unsafe.cards_fix"), fix);
+        }
         let edit = |base: &str, values: Value| {
             ("PATCH", "/terms", json!({ "policy": { "base": base, "values": values }, "on_conflict": "overwrite" }))
         };
@@ -121,6 +132,12 @@ impl Admin {
                 }
                 Term::LateRefunds | Term::NoReservations => {}
             }
+        }
+        // Only its author knows what an empty condition should allow, so no request fixes it.
+        if onsale_prices::check_policy_conditions(&facts.policy.source).is_err() {
+            let (kind, risk, remedy) =
+                ("empty_condition".into(), message!("unsafe.empty"), message!("unsafe.empty_fix"));
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
         Ok(found)
     }
