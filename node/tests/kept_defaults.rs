@@ -25,6 +25,8 @@ fn upgrade_keeps_open_metrics_until_an_operator_fixes_them() {
     };
     assert_eq!(call("DELETE", fix_of("open_metrics").unwrap()["path"].as_str().unwrap(), "").status, 204);
     assert_eq!((scrape(), fix_of("open_metrics")), (401, None));
+    assert_eq!(call("DELETE", fix_of("unlimited_partners").unwrap()["path"].as_str().unwrap(), "").status, 204);
+    assert_eq!(fix_of("unlimited_partners"), None);
 
     let partner = call("POST", "/v1/partners", r#"{"name": "Foyer kiosk"}"#).json();
     let key =

@@ -7,8 +7,13 @@ use super::{Map, MapRejection};
 use crate::level::{self, Level};
 
 /// What an upgrade to `level::KEPT_DEFAULTS` keeps. Replay depends on this list, so a later level needs its own.
-const KEPT: &[KeptDefault] =
-    &[KeptDefault::OpenMetrics, KeptDefault::OptionalSecondFactor, KeptDefault::Plaintext, KeptDefault::UnlimitedEmail];
+const KEPT: &[KeptDefault] = &[
+    KeptDefault::OpenMetrics,
+    KeptDefault::OptionalSecondFactor,
+    KeptDefault::Plaintext,
+    KeptDefault::UnlimitedEmail,
+    KeptDefault::UnlimitedPartners,
+];
 
 impl Map {
     /// Returns whether an earlier release's default still applies.

@@ -61,7 +61,10 @@ impl Settings {
     /// Returns settings that run the nodes from the current executable.
     pub fn for_current_exe(nodes: usize, profile: Profile) -> anyhow::Result<Settings> {
         let executable = std::env::current_exe().context("cannot find the path of the onsale executable")?;
-        Ok(Settings { executable, nodes, profile, data: None, base: Config::default() })
+        // In a benchmark, one partner makes all the calls.
+        let mut base = Config::default();
+        (base.partner.calls_per_s, base.partner.reports_per_s) = (0, 0);
+        Ok(Settings { executable, nodes, profile, data: None, base })
     }
 }
 

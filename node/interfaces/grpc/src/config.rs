@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use onsale_api::defaults::PARTNER_CALLS_PER_S;
 use onsale_auth::JoinLimits;
 use onsale_auth::captcha::Captchas;
 use onsale_auth::risk::RiskLimits;
@@ -52,8 +53,8 @@ impl Default for PartnerConfig {
             session_calls: 16_384,
             timeout_ms: 5000,
             slow_call_ms: 1000,
-            calls_per_s: 0,
-            reports_per_s: 0,
+            calls_per_s: PARTNER_CALLS_PER_S,
+            reports_per_s: PARTNER_CALLS_PER_S,
             refusals_per_s: 100_000,
             joins_per_visitor_min: 60,
             joins_per_address_min: 600,

@@ -35,6 +35,7 @@ mod order_details;
 mod order_list;
 mod orders;
 mod output;
+mod partner_limit;
 mod payment_page;
 mod payments;
 pub mod policy;
@@ -95,6 +96,7 @@ pub mod records {
 
 pub use self::config::{Config, PartnerConfig};
 pub use self::metrics::RpcMetrics;
+use self::partner_limit::PartnerLimit;
 pub use self::server::{ServeFailure, for_peers, serve};
 pub use self::webhooks::feed_entry_json;
 
@@ -103,8 +105,8 @@ pub use self::webhooks::feed_entry_json;
 pub struct Partners {
     config: Arc<Config>,
     auth: Authenticator,
-    call_limit: Arc<RateLimit<PartnerId>>,
-    report_limit: Arc<RateLimit<PartnerId>>,
+    call_limit: Arc<PartnerLimit>,
+    report_limit: Arc<PartnerLimit>,
     probe_limit: Arc<RateLimit<PartnerId>>,
     /// Limits the rate at which session calls are refused.
     refusal_limit: Arc<RateLimit<PartnerId>>,
@@ -140,8 +142,8 @@ impl Partners {
         waits: Arc<WaitTimes>,
     ) -> Partners {
         Partners {
-            call_limit: Arc::new(RateLimit::per_second(config.calls_per_s)),
-            report_limit: Arc::new(RateLimit::per_second(config.reports_per_s)),
+            call_limit: Arc::new(PartnerLimit::new(config.calls_per_s, &router)),
+            report_limit: Arc::new(PartnerLimit::new(config.reports_per_s, &router)),
             refusal_limit: Arc::new(RateLimit::per_second(config.refusals_per_s)),
             probe_limit: Arc::new(RateLimit::per_second(probe::CALLS_PER_S)),
             joins: Arc::new(JoinLimiter::new(config.joins)),

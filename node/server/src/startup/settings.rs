@@ -22,6 +22,7 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
     let console_url = onsale_api::team::console_url(&config.http.public_url);
     onsale_admin::Settings {
         operator_key: config.http.operator_key.clone(),
+        partner_calls_per_s: config.partner.calls_per_s,
         metrics_need_key: config.http.metrics_need_key,
         metrics_key: config.http.metrics_key.clone(),
         has_local_console: config.has_local_console(),

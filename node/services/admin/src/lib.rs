@@ -85,6 +85,8 @@ pub struct Settings {
     /// `http.operator_key`; empty if there is none.
     pub operator_key: String,
     pub metrics_need_key: bool,
+    /// `partner.calls_per_s`.
+    pub partner_calls_per_s: u32,
     /// `http.metrics_key`; empty if there is none.
     pub metrics_key: String,
     /// Whether the console listens on loopback, and has no public URL.

@@ -1,5 +1,6 @@
 //! The unsafe settings of keys, and the defaults that an installation has kept from an earlier release.
 
+use onsale_api::defaults::PARTNER_CALLS_PER_S;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::safety::{SafetyFix, UnsafeSetting};
@@ -16,10 +17,11 @@ use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office};
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
-const DROPPABLE: [(&str, KeptDefault); 3] = [
+const DROPPABLE: [(&str, KeptDefault); 4] = [
     ("open_metrics", KeptDefault::OpenMetrics),
     ("optional_second_factor", KeptDefault::OptionalSecondFactor),
     ("unlimited_email", KeptDefault::UnlimitedEmail),
+    ("unlimited_partners", KeptDefault::UnlimitedPartners),
 ];
 
 impl Admin {
@@ -42,6 +44,9 @@ impl Admin {
                 }
                 KeptDefault::UnlimitedEmail if self.has_server_without_quota() => {
                     (message!("unsafe.quota"), message!("unsafe.quota_fix"))
+                }
+                KeptDefault::UnlimitedPartners if settings.partner_calls_per_s == PARTNER_CALLS_PER_S => {
+                    (message!("unsafe.rate"), message!("unsafe.rate_fix"))
                 }
                 _ => continue,
             };
@@ -73,6 +78,12 @@ impl Admin {
                 remedy: message!("unsafe.sign_on_fix"),
                 fix: Some(SafetyFix::new("PUT", path, body)),
             });
+        }
+        // A trial on loopback has no outside partners.
+        if caller.organiser.is_none() && settings.partner_calls_per_s == 0 && !settings.has_local_console {
+            let (risk, remedy) = (message!("unsafe.rate"), message!("unsafe.rate_key"));
+            let (kind, subject) = ("no_rate_limit".to_owned(), String::new());
+            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
         }
         if caller.organiser.is_none() && settings.serves_plaintext {
             let (risk, remedy) = (message!("unsafe.plaintext"), message!("unsafe.plaintext_fix"));
