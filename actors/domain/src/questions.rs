@@ -1,4 +1,8 @@
-//! The questions that an event asks at checkout. Answers are encrypted, so a sale never checks them.
+//! The questions that an event asks at checkout. Answers are encrypted, so a sale never reads them.
+
+use crate::answers::{WHOLE_ORDER, position_of};
+use crate::ids::HoldId;
+use crate::sale::Sale;
 
 pub const QUESTIONS_MAX: usize = 12;
 pub const CHOICES_MAX: usize = 250;
@@ -40,6 +44,30 @@ impl QuestionKind {
             Self::Date => "date",
             Self::YesNo => "yes_no",
         }
+    }
+}
+
+impl Sale {
+    /// Returns a required question that a hold needs an answer to. `answered` has each answer's position and question.
+    pub fn unanswered_question(&self, hold: HoldId, answered: &[(u16, String)]) -> Option<&Question> {
+        let mut required = self.options().questions.iter().filter(|it| it.is_required).peekable();
+        required.peek()?;
+        let (priced, places) = (self.price_of_hold(hold), self.primary_places(&self.seating.hold(hold)?.seats));
+        let type_of = |place: u16| {
+            let priced = priced.as_ref()?;
+            priced.price_list.list.types.get(usize::from(priced.price.tickets.get(usize::from(place))?.kind))
+        };
+        required.find(|question| {
+            (0..=u16::MAX).zip(self.places_of(&places)).any(|(place, seat)| {
+                let is_asked = if question.types.is_empty() {
+                    !self.seating.is_add_on(seat.section)
+                } else {
+                    type_of(place).is_some_and(|kind| question.types.iter().any(|it| it.eq_ignore_ascii_case(&kind.id)))
+                };
+                let position = if question.is_per_ticket { position_of(place) } else { WHOLE_ORDER };
+                is_asked && !answered.iter().any(|(at, id)| *at == position && *id == question.id)
+            })
+        })
     }
 }
 

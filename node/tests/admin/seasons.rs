@@ -63,7 +63,6 @@ fn season<const N: usize>() -> (String, [u64; N]) {
         let details = json!({ "season": name, "starts_at": format!("2099-0{}-01T15:00:00Z", at + 1) });
         ok("PATCH", event, "", &details.to_string());
         ok("PUT", event, "prices", PRICES);
-        ok("PUT", event, "policy", "season_code = true");
         ok("POST", event, "open", "");
         event
     });

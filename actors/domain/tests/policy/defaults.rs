@@ -14,6 +14,7 @@ fn safe() -> PolicyDefaults {
     PolicyDefaults {
         refunds_until: RefundEnd::Start,
         waitlist_reserve_ms: Some(60_000),
+        shows_season_code: true,
         email: Some(email),
         adds_later_email: None,
         transfer_grace_ms: 3 * DAY_MS,
@@ -71,12 +72,15 @@ fn other_destinations_do_not_replace_the_email() {
 #[test]
 fn stored_values_outlast_an_edit_unless_the_old_file_chose_them() {
     let list = "notifications = 'accounting'\n";
-    let chosen = format!("{list}buyer_email = false\nwaiting_list.notify_only = true\nreturns.until = 'end'");
+    let chosen = format!(
+        "{list}buyer_email = false\nwaiting_list.notify_only = true\nreturns.until = 'end'\nseason_code = false"
+    );
     for (old, is_kept) in [(parse(list, PolicyDefaults::default()), true), (parse(&chosen, safe()), false)] {
         let (policy, options) = old.unwrap();
         let (policy, options) = parse(list, safe().kept_by(&policy, &options)).unwrap();
         assert_eq!(refunds_until_end(&policy), is_kept);
         assert_eq!(options.waitlist_reserve_ms.is_none(), is_kept);
+        assert_eq!(options.shows_season_code, !is_kept);
         assert_eq!(policy.destinations == ["accounting"], is_kept);
     }
 }

@@ -4,9 +4,12 @@ use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
 use onsale_domain::command::Service;
 use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::organiser::customers::NodeCall;
 use onsale_domain::questions::{Question, QuestionKind};
+use onsale_engine::customers::Customers;
 use onsale_engine::input::{Checkout, EncryptedCommand};
 use onsale_engine::routing::peer::peer_request;
+use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use tonic::{Request, Status};
@@ -24,7 +27,7 @@ pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) ->
     let order = OrderId(parse_id("order_id", &message.order_id)?);
     let given = message.answers.into_iter().map(NewAnswer::from);
     let (given, mut answers) = (Vec::from_iter(given), Vec::new());
-    for (place, person) in check(port, &call, event_id, &given).await? {
+    for (place, person) in check(&questions(port, &call, event_id).await?, &given)? {
         answers.push((place, seal_person(port, &call, event_id, &person).await?));
     }
     let request = call.new_request(EncryptedCommand {
@@ -44,13 +47,36 @@ pub(crate) async fn check_checkout(
 ) -> Result<Vec<(u16, Person)>, Status> {
     let mut checked = checkout.holders.clone();
     if !checkout.answers.is_empty() {
-        checked.extend(Box::pin(check(port, call, event_id, &checkout.answers)).await?);
+        let questions = Box::pin(questions(port, call, event_id)).await?;
+        checked.extend(check(&questions, &checkout.answers)?);
+        if questions.iter().any(|it| it.is_required) {
+            Box::pin(check_required(port, call, event_id, checkout)).await?;
+        }
     }
     Ok(checked)
 }
 
-async fn check(port: &Port, call: &Call, event_id: u64, given: &[NewAnswer]) -> Result<Vec<(u16, Person)>, Status> {
-    let places = answers::apply(&questions(port, call, event_id).await?, &[], given);
+/// Refuses answers among which a required one is missing. The built-in shop has checked that in its form, so its
+/// checkouts need not wait for the leader.
+async fn check_required(port: &Port, call: &Call, event_id: u64, checkout: &Checkout) -> Result<(), Status> {
+    let partners = port.partners()?;
+    let (router, caller) = (&*partners.router, partners.caller(&call.new_request(()))?);
+    let (Some(customers), Some(hold)) = (Customers::of(router), checkout.hold) else {
+        return Ok(());
+    };
+    if is_own_shop(router.cluster(), caller.partner) {
+        return Ok(());
+    }
+    let ask = NodeCall::Unanswered { hold, answered: answers::answered(&checkout.answers) };
+    match customers.ask_event::<Option<String>>(event_id, ask).await {
+        Ok(None) => Ok(()),
+        Ok(Some(label)) => Err(status::bad_field("answers", answers::missing(&label).into_text())),
+        Err(_) => Err(status::failed(pb::FailureReason::NoLeader, 0)),
+    }
+}
+
+fn check(questions: &[Question], given: &[NewAnswer]) -> Result<Vec<(u16, Person)>, Status> {
+    let places = answers::apply(questions, &[], given);
     let places = places.map_err(|reason| status::bad_field("answers", reason.into_text()))?;
     Ok(Vec::from_iter(places.into_iter().map(|(place, all)| (place, Person::from_answers(all)))))
 }
@@ -94,6 +120,7 @@ fn read_question(message: pb::Question) -> Question {
         kind: kind.unwrap_or_default(),
         choices: message.choices,
         is_per_ticket: message.per_ticket,
+        is_required: message.required,
         ..Question::default()
     }
 }

@@ -10,6 +10,7 @@ pub struct PolicyDefaults {
     pub refunds_until: RefundEnd,
     /// `None`: the waiting list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
+    pub shows_season_code: bool,
     /// `None`: the event has no mail server.
     pub email: Option<DefaultEmail>,
     /// Whether the first mail server joins a list of `notifications` that omits `buyer_email`. `None` if there is a
@@ -63,7 +64,11 @@ impl PolicyDefaults {
     pub fn policy(&self, starts_at_ms: u64) -> (Policy, EventOptions) {
         (
             Policy { starts_at_ms, returns: self.returns(), ..Policy::default() },
-            EventOptions { waitlist_reserve_ms: self.waitlist_reserve_ms, ..EventOptions::default() },
+            EventOptions {
+                waitlist_reserve_ms: self.waitlist_reserve_ms,
+                shows_season_code: self.shows_season_code,
+                ..EventOptions::default()
+            },
         )
     }
 
@@ -78,6 +83,9 @@ impl PolicyDefaults {
         }
         if returnable_group_types(policy).next().is_some() && omits(&["groups", "returnable"]) {
             self.group_tickets_are_final = false;
+        }
+        if !options.shows_season_code && omits(&["season_code"]) {
+            self.shows_season_code = false;
         }
         if !policy.destinations.is_empty() && !options.awaits_mail_server && omits(&["buyer_email"]) {
             self.adds_later_email = self.adds_later_email.and(Some(false));

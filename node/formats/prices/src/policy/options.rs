@@ -33,7 +33,10 @@ impl Parser<'_> {
             questions: self.questions(fields.get("question")),
             limits: self.checkout_limits(fields),
             awaits_mail_server: false,
-            shows_season_code: self.flag(fields.get("season_code")),
+            shows_season_code: fields
+                .get("season_code")
+                .and_then(|it| self.reader.flag(it))
+                .unwrap_or(self.cx.defaults.shows_season_code),
             reminder_ms: self.table(fields.get("event_reminder"), |parser, fields| {
                 let max_ms = onsale_domain::organiser::mailings::REMINDER_MS_MAX;
                 parser.duration_up_to(fields, "before", max_ms, "30 days")

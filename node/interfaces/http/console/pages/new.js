@@ -279,8 +279,7 @@ export async function open(page) {
       kindFields,
     ],
     [submitButton, next],
-    (formData, key) =>
-      create(sold, formData, sold.starts?.(formData) ?? (when.hidden ? [] : dates.checked(formData.zone)), key),
+    (formData, key) => create(sold, formData, sold.starts?.(formData) ?? (when.hidden ? [] : dates.checked()), key),
   );
 
   // Scrolling through the form must not zoom the map.

@@ -2,7 +2,7 @@
 
 import { panel } from "../components.js";
 import { h, input, link } from "../dom.js";
-import { fixtureFields, nameFixtures, readFixtures, setOneCode } from "../season/fixtures.js";
+import { fixtureFields, nameFixtures, readFixtures } from "../season/fixtures.js";
 import { t } from "../text.js";
 
 /** @type {import("./kinds.js").Kind["newEvent"]} */
@@ -18,8 +18,7 @@ export const newEvent = (_, draft = {}) => ({
     ),
   ),
   starts: (form) => readFixtures(form, form.zone).map(({ start }) => start),
-  finish: async (event, _, form) =>
-    setOneCode(await nameFixtures(event, form.name.trim(), readFixtures(form, form.zone), form.zone), true),
+  finish: (event, _, form) => nameFixtures(event, form.name.trim(), readFixtures(form, form.zone), form.zone),
   opens: ({ event_id }) => `#/events/${event_id}/season`,
 });
 

@@ -43,7 +43,7 @@ export function newEvent(_, draft) {
   return {
     uses: ["currency"],
     draft: () => ({ line: lineDraft(line) }),
-    starts: ({ zone }) => dates.checked(zone),
+    starts: () => dates.checked(),
     element: [
       panel({ title: t("line.departures"), icon: "calendar" }, dates.element),
       panel({ title: t("line.stops"), icon: "pin", hint: t("line.stops.hint") }, fields.stops),

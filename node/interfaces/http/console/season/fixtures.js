@@ -58,7 +58,7 @@ export function readFixtures(form, zone, taken = []) {
 }
 
 /**
- * Names the dates of an event's series, puts them in a season, and returns them. It is safe to repeat.
+ * Names the dates of an event's series, and puts them in a season. It is safe to repeat.
  * @param {{event_id: number}} event
  * @param {string} season
  * @param {Fixture[]} fixtures
@@ -76,7 +76,6 @@ export async function nameFixtures(event, season, fixtures, zone) {
   }
   // The dates keep their names if another season has this one.
   for (const date of dates) await send("PATCH", pathOf(date), { season });
-  return dates;
 }
 
 /**

@@ -42,7 +42,7 @@ export function askForDates(page, performances, wording) {
     t("series.add"),
     fields,
     async ({ original, fixed }) => {
-      showNotes(await addDates({ event_id: Number(original) }, dates.checked(zone), Boolean(fixed)));
+      showNotes(await addDates({ event_id: Number(original) }, dates.checked(), Boolean(fixed)));
       history.replaceState(null, "", `#/series/${original}`);
       await page.reload();
     },

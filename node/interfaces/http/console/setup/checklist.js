@@ -225,7 +225,6 @@ export async function putOnSale(
   change = { published: true, state: performances.every(isScheduled) ? undefined : "open" },
 ) {
   const facts = await readFacts(performances, page.signal);
-  if (facts.some(({ currency }) => !currency)) throw new Error(t("launch.unpriced"));
   if (facts.some(({ awaits_backup, test_mode }) => awaits_backup && !test_mode)) {
     throw new Error(t(page.may("sales:dump") ? "checklist.safe.missing" : "checklist.safe.ask"));
   }

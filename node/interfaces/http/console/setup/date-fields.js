@@ -1,9 +1,8 @@
 // The fields of a repetition rule, with the dates that follow from it.
 
-import { now } from "../api.js";
 import { iconButton, segmented } from "../components.js";
 import { bar, button, field, fill, h, input, mutedText, refill } from "../dom.js";
-import { language, t, time, toTimestamp } from "../text.js";
+import { language, t, time } from "../text.js";
 import { DATES_MAX, expand, weekday } from "./repetition.js";
 
 const WEEK = [0, 1, 2, 3, 4, 5, 6];
@@ -177,15 +176,10 @@ export function dateFields(taken = [], wording) {
     );
   }
 
-  /**
-   * Returns the start times, or throws what is wrong with them.
-   * @param {string} zone
-   */
-  function validatedStarts(zone) {
+  /** Returns the start times, or throws what is wrong with them. */
+  function validatedStarts() {
     const { starts, error } = read();
     if (error) throw new Error(error);
-    const past = starts.find((localTime) => Date.parse(toTimestamp(localTime, zone)) < now());
-    if (past) throw new Error(t("dates.past", { date: localTimeText(past) }));
     return starts;
   }
 

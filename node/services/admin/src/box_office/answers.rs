@@ -10,7 +10,7 @@ use onsale_api::responses::Applied;
 use onsale_auth::role::Right;
 use onsale_domain::answers::{WHOLE_ORDER, position_of};
 use onsale_domain::command::Service;
-use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::stored::Stored as _;
 use onsale_domain::vault::{DisclosureKind, Envelope};
@@ -134,6 +134,17 @@ pub async fn correct(
     let seller = (stored.partner, stored.channel);
     let command = command(admin, event_id, (order, seller.0), &change.answers).await?;
     Ok(admin.command_as(seller, event_id, key, command.into()).await?.applied)
+}
+
+/// Refuses a sale at the counter that lacks a required answer, unless its tickets are given away.
+pub(super) fn check_required(sale: &Sale, hold: HoldId, answered: &[(u16, String)]) -> Result<(), Problem> {
+    let is_given = sale.price_of_hold(hold).is_some_and(|it| {
+        it.price.total == 0 && it.price_list.list.prices.iter().flatten().flatten().any(|price| *price > 0)
+    });
+    match sale.unanswered_question(hold, answered).filter(|_| !is_given) {
+        Some(question) => Err(Problem::bad_request(answers::missing(&question.label))),
+        None => Ok(()),
+    }
 }
 
 /// Checks and encrypts changes to the answers of an order, which need not exist yet.

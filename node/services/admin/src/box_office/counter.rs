@@ -179,6 +179,7 @@ pub async fn sell(
     }
     let answers = request.answers.clone();
     let last_answered = answers.iter().map(|it| u32::from(it.place)).max();
+    let answered = onsale_api::privacy::answers::answered(&answers);
     let (hold, payment, contact) = request.into_domain()?;
     let (partner, order) = (seller(caller).0, OrderId(key.0));
     if tendered.is_some() && !matches!(method, Method::Cash) {
@@ -210,6 +211,7 @@ pub async fn sell(
             }
             check_printable(sale, partner)?;
             check_group(sale, held)?;
+            super::answers::check_required(sale, hold, &answered)?;
             let total = sale.price_of_hold(hold).map_or(0, |it| it.price.total);
             // A voucher pays at most the total. With a total of 5,000 and a balance of 2,000, the clerk collects 3,000.
             let credit = match &card {

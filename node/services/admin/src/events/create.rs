@@ -32,6 +32,7 @@ use crate::Admin;
 use crate::events::reads::freeze_reason;
 use crate::refusals::{creation_unfinished, internal, map_change_failed, no_leader, plan_too_large};
 
+const DAY_MS: i64 = 86_400_000;
 /// How far this node's map may be behind another's.
 const MAP_DELAY_MAX: Duration = Duration::from_secs(2);
 /// How long a new event waits for the emptiest group to elect a leader.
@@ -54,6 +55,7 @@ impl Admin {
             return Err(plan_too_large(blueprint.entry_bytes, bytes_max).into());
         }
         if self.event_entry(sale_id).is_err() {
+            self.check_not_past(&event)?;
             crate::seasons::check_name(self, &entry(sale_id, 0, &event), None)?;
         }
         let entry = self.reserve(sale_id, &event).await?;
@@ -98,6 +100,16 @@ impl Admin {
             plan_warnings: blueprint.warnings,
             ..self.summary(sale_id).await?
         })
+    }
+
+    /// Refuses an event that started over a day ago and has no later end, which is probably a mistyped year.
+    fn check_not_past(&self, event: &NewEvent) -> Result<(), Problem> {
+        let last_ms = event.details.ends_at_ms.max(event.starts_at_ms.saturating_add(DAY_MS));
+        if event.starts_at_ms > 0 && last_ms < self.confirmed_ms() as i64 {
+            let start = onsale_api::timestamp::format(event.starts_at_ms);
+            return Err(Problem::bad_request(onsale_units::message!("event.past", start).prefixed("starts_at")));
+        }
+        Ok(())
     }
 
     /// Runs the last steps, after which the event can go on sale.

@@ -80,6 +80,7 @@ impl Admin {
             refunds_until: defaults::REFUNDS_UNTIL,
             group_tickets_are_final: defaults::GROUP_TICKETS_ARE_FINAL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
+            shows_season_code: defaults::ONE_SEASON_CODE,
             adds_later_email: email.is_none().then_some(true),
             email,
             transfer_grace_ms: defaults::TRANSFER_GRACE_MS,

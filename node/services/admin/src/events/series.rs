@@ -153,6 +153,9 @@ impl Admin {
             is_changed = true;
         }
         notes.extend(shared);
+        if change.published == Some(true) {
+            self.require_prices_to_publish(event_id, change.state == Some(SeriesState::Open)).await?;
+        }
         if change.leave_test_mode {
             let result = Box::pin(self.leave_test_mode(event_id)).await?;
             is_changed |= result.changed;
@@ -184,6 +187,21 @@ impl Admin {
             outcome = PerformanceOutcome::Changed;
         }
         Ok((outcome, notes))
+    }
+
+    /// Refuses to announce a sale that opens now or by itself, if the shop would have nothing to sell. An event without
+    /// prices can still be opened for partners that set their own.
+    async fn require_prices_to_publish(&self, event_id: u64, opens: bool) -> Answer<()> {
+        let is_scheduled = self.event_entry(event_id)?.details.sale_opens_at_ms > 0;
+        let is_unpriced = self.query(event_id, move |sale, _| {
+            let has_price =
+                sale.price_list().is_some_and(|(_, it)| it.list.prices.iter().flatten().any(Option::is_some));
+            !has_price && (opens || is_scheduled || sale.room().is_some())
+        });
+        if is_unpriced.await? {
+            return Err(Problem::new(Reason::Conflict, onsale_units::message!("event.unpriced")).into());
+        }
+        Ok(())
     }
 
     /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every

@@ -89,6 +89,17 @@ pub fn apply(
     Ok(sorted.collect())
 }
 
+/// Returns the place and the question of each answer that is not empty.
+pub fn answered(answers: &[NewAnswer]) -> Vec<(u16, String)> {
+    let given = answers.iter().filter(|it| !it.value.trim().is_empty());
+    Vec::from_iter(given.map(|it| (it.place, it.question_id.clone())))
+}
+
+/// Says that a required question has no answer.
+pub fn missing(label: &str) -> Message {
+    message!("questions.missing", label)
+}
+
 impl NewAnswer {
     /// An error never repeats the value.
     fn check(&self, questions: &[Question]) -> Result<QuestionAnswer, Message> {

@@ -74,7 +74,6 @@ console-dates-needs-end = Enter the number of performances or the last day.
 console-dates-needs-matinee = Matinees need a time and at least one day.
 console-dates-needs-start = Enter the first date and time.
 console-dates-none = This gives no new performance. Check the dates and days.
-console-dates-past = { $date } is in the past. Choose a later date.
 console-dates-restore = Restore removed dates
 console-dates-skip = Leave out { $date }
 console-dates-start = Date and time

@@ -70,7 +70,6 @@ console-dates-needs-end = 请输入场次数或结束日期。
 console-dates-needs-matinee = 请为日场填写时间，并至少选择一天。
 console-dates-needs-start = 请输入首场的日期和时间。
 console-dates-none = 按此设置不会产生新场次，请检查日期和演出日。
-console-dates-past = { $date } 已过去，请选择之后的日期。
 console-dates-restore = 恢复已跳过的日期
 console-dates-skip = 跳过 { $date }
 console-dates-start = 日期和时间
