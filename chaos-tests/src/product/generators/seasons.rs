@@ -2,14 +2,17 @@
 
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_domain::price::PurchaseOptions;
 use onsale_domain::season::renewal::{Invitation, Offer, Period};
 
 use super::Generator;
 use super::transactions::some_dates;
-use crate::product::draw::{Draw, cart, reference};
+use crate::product::draw::{Draw, cart, reference, standing};
 use crate::product::oracle::Intent;
 
-pub(crate) const GENERATORS: &[Generator] = &[(5, renew_at_counter), (6, change_card)];
+pub(crate) const GENERATORS: &[Generator] = &[(5, renew_at_counter), (1, keep_standing_places), (6, change_card)];
+
+const OWNER_OF_THE_REST: OrderId = OrderId(1);
 
 fn season_order(d: &Draw<'_>) -> Option<OrderId> {
     let orders = d.sale.orders().map(|it| it.id);
@@ -44,6 +47,24 @@ fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
         return Some(());
     }
     d.send(Service::SellSeasonAtCounter { hold, order, events, payment: reference(), tender: d.tender() })
+}
+
+/// Keeps all but one of the standing places for a short time, so that buyers and the renewal compete for them.
+fn keep_standing_places(d: &Draw<'_>) -> Option<()> {
+    let (run, old, hold) = (standing(1), OrderId(d.id()), HoldId(d.id()));
+    let period = Period { previous: "Last season".into(), until_ms: d.now_ms + 500, secret: 7 };
+    let kept = d.sale.available_places(run.section).checked_sub(1)?;
+    let offer = |order, count: u32| Offer {
+        order,
+        places: vec![(SeatRef { section: run.section, seat: 0 }, "adult".into()); count as usize],
+    };
+    let offers = vec![offer(old, 1), offer(OWNER_OF_THE_REST, kept.checked_sub(1)?)];
+    let code = period.code(old);
+    d.send(Service::OfferRenewals { period: period.clone(), offers })?;
+    d.hold_seats(HoldId(d.id()), standing(1 + d.below(2) as u16), &PurchaseOptions::default())?;
+    d.send(Service::HoldRenewal { hold, buyer: BuyerId(0), code, cart: Box::new(cart(run)) })?;
+    // Otherwise the next renewals would keep these places again.
+    d.send(Service::OfferRenewals { period, offers: vec![offer(OWNER_OF_THE_REST, 0)] })
 }
 
 fn change_card(d: &Draw<'_>) -> Option<()> {
