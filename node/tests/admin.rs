@@ -26,6 +26,7 @@ mod gift_cards;
 mod hall_move;
 mod halls;
 mod imports;
+mod limits;
 mod mail_server;
 mod mailings;
 pub mod matrix;

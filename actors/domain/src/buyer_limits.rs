@@ -5,6 +5,7 @@
 
 mod awaited;
 mod claims;
+pub mod elsewhere;
 mod erased;
 mod unverified;
 

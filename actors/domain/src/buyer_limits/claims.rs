@@ -29,9 +29,9 @@ pub(super) struct Claim<'a> {
 
 pub(super) struct Discount<'a> {
     /// The rule's index in the order's own version of the price list.
-    rule: u8,
-    id: &'a str,
-    uses_max: Option<u32>,
+    pub rule: u8,
+    pub id: &'a str,
+    pub uses_max: Option<u32>,
 }
 
 /// How firmly an order counts against an inbox, from most to least.

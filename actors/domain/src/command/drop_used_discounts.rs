@@ -12,11 +12,19 @@ use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(super) fn drop_used_discounts(&mut self, partner: PartnerId, id: HoldId, inbox: Inbox) -> SeatsResult {
+    /// `used_elsewhere` has further rules, which `buyer_limits::elsewhere` has found.
+    pub(super) fn drop_used_discounts(
+        &mut self,
+        partner: PartnerId,
+        id: HoldId,
+        inbox: Inbox,
+        used_elsewhere: &[u8],
+    ) -> SeatsResult {
         let held = self.seating.check_hold(id, partner)?;
         self.orders.check_no_open_payment(id)?;
         let hold = held.hold();
-        let used = self.used_discounts(hold, inbox);
+        let mut used = self.used_discounts(hold, inbox);
+        used.extend(used_elsewhere);
         if used.is_empty() {
             return no_seats();
         }

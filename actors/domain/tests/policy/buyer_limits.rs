@@ -211,7 +211,7 @@ fn used_discount_is_dropped_from_the_next_order() {
     let (hold, inbox) = (hold(shop, 1), Inbox::from(&contact("ada").tags));
     assert_eq!(describe(shop, hold, "ada", Unverified, CARD), Err(AddressUnverified));
     assert_eq!(describe(shop, hold, "ada", Verified, CARD), Err(DiscountUsed));
-    shop.run(Service::DropUsedDiscounts { hold, inbox });
+    shop.run(Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() });
     describe(shop, hold, "ada", Verified, CARD).unwrap();
     let second = start(shop, hold, CARD).unwrap();
     assert_eq!([first, second].map(|it| shop.sale.payment(it).unwrap().money.amount), [500, 1_000]);

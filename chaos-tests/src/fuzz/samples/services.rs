@@ -224,7 +224,7 @@ pub(super) fn contacts() -> [Service; 8] {
         },
         Service::HoldAddOns { order: OrderId(4), hold: HoldId(53), buyer: BuyerId(1), lines: vec![onsale_domain::command::HoldLine::General { section: 1, quantity: 1 }], options: Box::default() },
         Service::HoldForOrder { order: OrderId(4), hold: HoldId(54), cart: Box::default() },
-        Service::DropUsedDiscounts { hold: HoldId(2), inbox: onsale_domain::buyer_limits::Inbox { mailbox: 8, mail: 7 } },
+        Service::DropUsedDiscounts { hold: HoldId(2), inbox: onsale_domain::buyer_limits::Inbox { mailbox: 8, mail: 7 }, used_elsewhere: Vec::new() },
         Service::DescribeCheckout { order, hold: Some(HoldId(2)), contact: None, holders: vec![(1, person())], group: 7 },
         Service::SendTicket { order, place: 1, holder: None, recipient: person() },
         Service::DescribeVisitor { visitor: VisitorId(5), contact: person() },
@@ -325,11 +325,11 @@ pub(super) fn gift_cards() -> [Service; 4] {
 pub(super) fn memberships() -> [Service; 4] {
     use onsale_domain::memberships::{Member, MembershipChange, Plan, Term, Visit};
     let class = onsale_domain::price::ShortString::new("club").expect("a short word");
-    let plan = Plan { class, term: Term::FromPurchase { months: 12 }, tickets_per_event: 2, entry: None, offsets: vec![(0, 3_600_000)] };
+    let plan = Plan { class, term: Term::FromPurchase { months: 12 }, tickets_per_event: 2, needs_place: false, entry: None, offsets: vec![(0, 3_600_000)] };
     [
         Service::ChangeMemberships { change: MembershipChange::Plan { plan: Arc::new(plan) } },
         Service::AttachMember { hold: HoldId(57), member: Some(Box::new(Member { class, cards: [7].into(), tickets_max: 2 })) },
-        Service::RecordVisit { card: 7, visit: Visit { day: 20_000, scan_id: 1, is_exit: false } },
+        Service::RecordVisit { card: 7, visit: Visit { day: 20_000, scan_id: 1, is_exit: false }, needs_place: false },
         Service::ListMembershipPlan { event: onsale_domain::ids::SaleId(1) },
     ]
 }

@@ -64,7 +64,7 @@ fn pay_within_limit(d: &Draw<'_>) -> Option<()> {
     d.send(Command::SetRules(Box::new(rules)))?;
     std::sync::Arc::make_mut(&mut contact).tags.mailbox = 77;
     let inbox = Inbox::from(&contact.tags);
-    d.send(Service::DropUsedDiscounts { hold, inbox })?;
+    d.send(Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::from_iter(d.one_in(4).then_some(0)) })?;
     d.send(Service::DescribeBuyer {
         order,
         hold: Some(hold),

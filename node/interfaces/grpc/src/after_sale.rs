@@ -237,7 +237,7 @@ impl AfterSaleService for AfterSale {
         let page = order_to_pay.map(|order| Page::new(order, partners));
         let page = page.transpose().map_err(status::bad_request)?;
         if let Some(order) = &request.get_ref().order {
-            contacts::store_for_payment(&self.port, &request, "order.", order).await?;
+            contacts::store_for_payment(&self.port, &request, "order.", order, Vec::new()).await?;
             if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
                 let call = Call::new(&request);
                 Box::pin(crate::gift_cards::reserve(&self.port, &call, order, code, None)).await?;

@@ -146,7 +146,8 @@ impl Baskets {
     ) -> Result<Option<AnswerDetail>, Status> {
         let (event_id, prefix) = (payment.event_id, format!("parts[{at}].payment."));
         let request = call.new_request(payment.clone());
-        let stored = contacts::store_for_payment(&self.port, &request, &prefix, payment).await;
+        let holds = Vec::from_iter(basket.parts.iter().map(|it| it.hold));
+        let stored = contacts::store_for_payment(&self.port, &request, &prefix, payment, holds).await;
         stored.map_err(|error| with_event_id(event_id, error))?;
         let request = call.new_request(EncryptedCommand {
             event_id,

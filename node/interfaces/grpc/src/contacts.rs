@@ -1,9 +1,13 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
-use onsale_domain::buyer_limits::Inbox;
+use onsale_auth::Caller;
+use onsale_domain::buyer_limits::elsewhere::Purchase;
+use onsale_domain::buyer_limits::{BuyerCheck, Inbox};
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, OrderId};
+use onsale_domain::ids::{HoldId, OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
+use onsale_engine::customers::Customers;
+use onsale_engine::customers::limits::Excess;
 use onsale_engine::input::{Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
@@ -15,11 +19,13 @@ use crate::sales::Sales;
 use crate::{Port, status};
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
+/// `other_holds` are those of the same basket in other events.
 pub(crate) async fn store_for_payment(
     port: &Port,
     request: &Request<impl ToRecord>,
     prefix: &str,
     payment: &pb::StartPaymentRequest,
+    other_holds: Vec<HoldId>,
 ) -> Result<(), Status> {
     let checkout = Checkout::read(request.get_ref(), prefix, payment.contact.as_deref(), &payment.holders);
     let Some(mut checkout) = checkout.map_err(status::bad_request)? else {
@@ -28,10 +34,16 @@ pub(crate) async fn store_for_payment(
     checkout.group = payment.group_number;
     let call = Call::new(request).checking(payment.contact.as_deref(), &payment.provider);
     // Boxed, so that calls without a contact do not carry this future.
-    Box::pin(store(port, &call, payment.event_id, &checkout)).await
+    Box::pin(store(port, &call, payment.event_id, &checkout, other_holds)).await
 }
 
-pub(crate) async fn store(port: &Port, call: &Call, event_id: u64, checkout: &Checkout) -> Result<(), Status> {
+pub(crate) async fn store(
+    port: &Port,
+    call: &Call,
+    event_id: u64,
+    checkout: &Checkout,
+    other_holds: Vec<HoldId>,
+) -> Result<(), Status> {
     let (mut contact, mut holders) = (None, Vec::new());
     if let Some(person) = &checkout.contact {
         contact = Some(seal_person(port, call, event_id, person).await?);
@@ -49,7 +61,33 @@ pub(crate) async fn store(port: &Port, call: &Call, event_id: u64, checkout: &Ch
         (contact, _) => Service::DescribeCheckout { order, hold, contact, holders, group },
     };
     let key = Some(checkout.key.clone());
-    check_out(port, call, EncryptedCommand { event_id, key, service }, buyer).await
+    check_out(port, call, EncryptedCommand { event_id, key, service }, buyer).await?;
+
+    let partners = port.partners()?;
+    let (Some(contact), Some(check), Some(customers)) =
+        (&checkout.contact, call.buyer_check, Customers::of(&*partners.router))
+    else {
+        return Ok(());
+    };
+    let Caller { partner, channel, .. } = partners.caller(&call.new_request(()))?;
+    let is_verified = check != BuyerCheck::Unverified;
+    let purchase = Purchase { order, hold, other_holds, partner, channel, is_verified };
+    let excess = Box::pin(customers.find_excess(SaleId(event_id), &purchase, &contact.mail)).await;
+    let rejection = match excess.map_err(|_| status::failed(pb::FailureReason::NoLeader, 0))? {
+        None => return Ok(()),
+        // A typed address may be a stranger's, so it reveals no reason.
+        Some(_) if !is_verified => Rejection::AddressUnverified,
+        Some(Excess::Tickets(rejection)) => rejection,
+        Some(Excess::Discounts(used_elsewhere)) => {
+            if let Some((hold, inbox)) = buyer {
+                let service = Service::DropUsedDiscounts { hold, inbox, used_elsewhere };
+                let request = call.new_request(EncryptedCommand { event_id, key: None, service });
+                Sales::new(port.clone()).execute(request).await?;
+            }
+            Rejection::DiscountUsed
+        }
+    };
+    Err(status::rejected(rejection, 0))
 }
 
 /// Sends a command that may check its buyer. If they have used up a discount, it is removed from their hold.
@@ -68,7 +106,7 @@ pub(crate) async fn check_out(
     if is_rejected_with(&refusal, Rejection::DiscountUsed)
         && let Some((hold, inbox)) = buyer
     {
-        send(None, Service::DropUsedDiscounts { hold, inbox }).await?;
+        send(None, Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() }).await?;
     }
     Err(refusal)
 }

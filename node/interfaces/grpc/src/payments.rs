@@ -79,7 +79,7 @@ impl PaymentsService for Payments {
             Err(violations) if may_be_free && violations.iter().all(|it| it.field == "provider") => Err(violations),
             Err(violations) => return Err(status::bad_request(violations)),
         };
-        contacts::store_for_payment(&self.port, &request, "", request.get_ref()).await?;
+        contacts::store_for_payment(&self.port, &request, "", request.get_ref(), Vec::new()).await?;
         let not_free = Rejection::PriceAboveMaximum { total: 0 };
         let result = self.sales.execute(request).await;
         let result = result.map_err(|refusal| match &page {

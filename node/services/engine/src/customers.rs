@@ -6,6 +6,7 @@
 mod events;
 mod feed;
 pub mod holders;
+pub mod limits;
 pub mod marketing;
 pub mod members;
 mod reads;
@@ -348,6 +349,16 @@ impl CustomerService for Customers {
                 NodeCall::CardUse { cards } => {
                     let read = move |sale: &onsale_domain::Sale, _: u64| {
                         cards.iter().any(|it| sale.has_used_card(*it)).to_bytes()
+                    };
+                    self.read_latest(event, read).await
+                }
+                NodeCall::Demand { purchase } => {
+                    self.read_latest(event, move |sale, _| sale.demand_of(&purchase).to_bytes()).await
+                }
+                NodeCall::Usage { purchase, inboxes } => self.read_usage(event, purchase, inboxes).await,
+                NodeCall::Unanswered { hold, answered } => {
+                    let read = move |sale: &onsale_domain::Sale, _: u64| {
+                        sale.unanswered_question(hold, &answered).map(|it| it.label.clone()).to_bytes()
                     };
                     self.read_latest(event, read).await
                 }

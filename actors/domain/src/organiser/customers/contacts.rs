@@ -72,6 +72,12 @@ pub enum NodeCall {
     CardUse { cards: Vec<crate::memberships::CardKey> },
     /// Returns the `Holders` among these contacts.
     Holders { numbers: Vec<u32>, filter: crate::organiser::mailings::Filter, with_envelopes: bool },
+    /// Returns the `Demand` of a purchase, or `None` if its payment has started.
+    Demand { purchase: crate::buyer_limits::elsewhere::Purchase },
+    /// Returns the `Usage` of a person's inboxes, apart from a purchase.
+    Usage { purchase: crate::buyer_limits::elsewhere::Purchase, inboxes: Vec<crate::buyer_limits::Inbox> },
+    /// Returns the label of a required question that a hold's buyer has not answered, if there is one.
+    Unanswered { hold: crate::ids::HoldId, answered: Vec<(u16, String)> },
     /// Returns a list of [`Contact`].
     Read { selection: Selection, viewer: Option<Viewer> },
 }
@@ -96,6 +102,7 @@ stored!(ContactKind: 1 Order, 2 CancelledOrder, 3 AwaitedPayment, 4 Reservation,
 stored!(Viewer: partner all_orders);
 stored!(NodeCall: 1 Feed { organiser events is_quick }, 2 Read { selection viewer }, 3 Cards { selection },
     4 Benefit { members channel hold }, 5 Invoices { orders replaces_receipt }, 105 Buyers { filters may_be_stale },
+    120 Demand { purchase }, 121 Usage { purchase inboxes }, 122 Unanswered { hold answered },
     180 Vouchers, 181 CardUse { cards },
     190 Holders { numbers filter with_envelopes });
 stored!(Selection: 1 Numbers { numbers }, 2 Order { order }, 3 Words { text });

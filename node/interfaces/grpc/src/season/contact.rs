@@ -31,7 +31,7 @@ impl Seasons {
             ..*checkout
         };
         let store = |event_id: u64| async move {
-            let result = contacts::store(&self.port, call, event_id, checkout).await;
+            let result = contacts::store(&self.port, call, event_id, checkout, Vec::new()).await;
             result.map_err(|error| with_event_id(event_id, error))
         };
         store(first).await?;

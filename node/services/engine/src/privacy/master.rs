@@ -293,6 +293,12 @@ impl MasterKeys {
         }
     }
 
+    /// Returns the tags by which an event's limits find an address.
+    pub(crate) fn inbox(&self, event_id: u64, mail: &str) -> onsale_domain::buyer_limits::Inbox {
+        let (mailbox, mail) = (self.inbox_tag(event_id, mail), self.tag(event_id, Field::Mail, mail));
+        onsale_domain::buyer_limits::Inbox { mailbox, mail }
+    }
+
     /// Tags a plain address as releases before 0.4 did. That tag would confuse `a-b` with `ab`, so others get a new one.
     fn inbox_tag(&self, event_id: u64, mail: &str) -> Tag {
         let inbox = onsale_units::email::inbox(mail).unwrap_or_else(|| normalize::mail(mail));

@@ -1,0 +1,148 @@
+//! Applies the limits per buyer that one event cannot count alone. See `onsale_domain::buyer_limits::elsewhere`.
+
+use std::time::Duration;
+
+use bytes::Bytes;
+use futures::FutureExt as _;
+use onsale_actors::codec::answer::FailureReason;
+use onsale_domain::buyer_limits::Inbox;
+use onsale_domain::buyer_limits::elsewhere::{Demand, Purchase, Usage};
+use onsale_domain::ids::SaleId;
+use onsale_domain::organiser::customers::{FindCustomers, Lookup, NodeCall};
+use onsale_domain::organiser::offers::ListOffers;
+use onsale_domain::rejection::Rejection;
+use onsale_domain::stored::Stored as _;
+use onsale_domain::{Feature, Sale};
+use tokio::time::timeout;
+
+use super::{Customers, Unavailable, address_key, belongs_to, read_failed, run_all};
+use crate::archive::ArchiveSummary;
+use crate::organisers::Freshness;
+use crate::privacy::MasterKeys;
+use crate::routing::Router as _;
+
+/// A checkout waits this long to learn of merged addresses. An organiser without a leader must not stop a sale.
+const MERGES_TIMEOUT: Duration = Duration::from_millis(500);
+
+/// How a purchase exceeds its buyer's limits.
+pub enum Excess {
+    Tickets(Rejection),
+    /// The rules of its price that the buyer has used up.
+    Discounts(Vec<u8>),
+}
+
+impl Customers {
+    /// Checks a purchase whose contact, with this `address`, the event has just stored.
+    pub async fn find_excess(
+        &self,
+        event: SaleId,
+        purchase: &Purchase,
+        address: &str,
+    ) -> Result<Option<Excess>, Unavailable> {
+        let map = self.cluster.map();
+        let entry = map.sales.get(&event.0).filter(|_| Feature::BuyersAcrossEvents.is_active_at(map.log_level()));
+        let (Some(entry), Ok(master)) = (entry, self.router.master_file().read()) else {
+            return Ok(None);
+        };
+        let (has_limits, may_share) = self.limits_in(event).await;
+        if !has_limits || address.is_empty() {
+            return Ok(None);
+        }
+        let merged = timeout(MERGES_TIMEOUT, self.merged_addresses(&master, &entry.organiser, address).boxed()).await;
+        let mut addresses = merged.ok().flatten().unwrap_or_default();
+        if addresses.is_empty() && !may_share {
+            return Ok(None);
+        }
+        addresses.push(address.to_owned());
+        let demand = self.ask_event::<Option<Demand>>(event.0, NodeCall::Demand { purchase: purchase.clone() });
+        let Some(demand) = demand.await? else {
+            return Ok(None);
+        };
+        let sharers = self.sharers(&entry.organiser, event, &demand).await?;
+        if addresses.len() == 1 && sharers.is_empty() {
+            return Ok(None);
+        }
+
+        let usage_in = |event: SaleId| {
+            let inboxes = Vec::from_iter(addresses.iter().map(|it| master.inbox(event.0, it)));
+            self.ask_event::<Usage>(event.0, NodeCall::Usage { purchase: purchase.clone(), inboxes }).boxed()
+        };
+        let mut usage = usage_in(event).await?;
+        if let Err(rejection) = demand.check_tickets(&usage) {
+            return Ok(Some(Excess::Tickets(rejection)));
+        }
+        let reads = Vec::from_iter(sharers.iter().map(|(event, _)| usage_in(*event)));
+        let found = run_all(reads).await;
+        for ((_, rule), other) in sharers.iter().zip(found) {
+            usage.discounts.extend(other?.discounts.into_iter().filter(|it| it.0 == *rule));
+        }
+        let used = demand.used_up(&usage);
+        Ok((!used.is_empty()).then_some(Excess::Discounts(used)))
+    }
+
+    /// Returns whether an event limits its buyers, and whether it may share such a limit. Without a replica on this
+    /// node, it may do both.
+    async fn limits_in(&self, event: SaleId) -> (bool, bool) {
+        let Some(replica) = self.router.replica(event) else {
+            return (true, true);
+        };
+        let read = replica.read_now(|sale, _| {
+            (sale.limits_inboxes(), sale.has_discounts_per_buyer() && sale.shared_offers().next().is_some())
+        });
+        read.await.unwrap_or((true, true))
+    }
+
+    /// Returns the other addresses of the customer who has this one.
+    async fn merged_addresses(&self, master: &MasterKeys, organiser: &str, address: &str) -> Option<Vec<String>> {
+        let key = address_key(master, organiser, address)?;
+        let find = FindCustomers { lookup: Lookup::Keys { keys: vec![key] }, contacts_max: 1 };
+        let (_, mut found) = self.organisers.query(organiser, &find, Freshness::Any).await.ok()?;
+        let mut customer = found.pop().filter(|it| it.addresses.len() > 1)?;
+        customer.addresses.retain(|it| it.key != key);
+        let (contacts, _) = self.contacts(organiser, &[customer], None).await;
+        Some(Vec::from_iter(contacts.into_iter().map(|it| it.person.mail).filter(|it| !it.is_empty())))
+    }
+
+    /// Returns the other events that share one of a purchase's limited discounts, each with that rule's ID.
+    async fn sharers(
+        &self,
+        organiser: &str,
+        event: SaleId,
+        demand: &Demand,
+    ) -> Result<Vec<(SaleId, String)>, Unavailable> {
+        if demand.discounts.iter().all(|it| it.offer.is_none()) {
+            return Ok(Vec::new());
+        }
+        let overview = self.query(organiser, &ListOffers { series: None, with_members: true }).await?;
+        let (map, mut sharers) = (self.cluster.map(), Vec::new());
+        let is_test = map.sales.get(&event.0).is_some_and(|it| it.test_mode);
+        for discount in &demand.discounts {
+            for offer in overview.offers.iter().filter(|it| Some(it.id) == discount.offer) {
+                let members = offer.members.iter().filter(|it| {
+                    it.event != event
+                        && it.is_test == is_test
+                        && (it.is_offered || it.uses > 0)
+                        && belongs_to(&map, it.event, organiser)
+                });
+                sharers.extend(members.map(|it| (it.event, discount.id.clone())));
+            }
+        }
+        Ok(sharers)
+    }
+
+    pub(super) async fn read_usage(
+        &self,
+        event: SaleId,
+        purchase: Purchase,
+        inboxes: Vec<Inbox>,
+    ) -> Result<Bytes, FailureReason> {
+        let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
+        replica.read_barrier().await.map_err(read_failed)?;
+        let tags = Vec::from_iter(inboxes.iter().flat_map(|it| [it.mailbox, it.mail]));
+        // An archived event is loaded only if it may know the person.
+        let archived =
+            move |summary: &ArchiveSummary| (!tags.iter().any(|it| summary.vault.may_have(*it))).then(Usage::default);
+        let usage = replica.read_or_cached(move |sale: &Sale, _| sale.usage_beside(&purchase, &inboxes), archived);
+        usage.await.map(|it| Bytes::from(it.to_bytes())).map_err(read_failed)
+    }
+}
