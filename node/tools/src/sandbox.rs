@@ -18,7 +18,7 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use actix_web::web::{Data, get, post, put};
 use actix_web::{App, HttpServer};
 use anyhow::{Context as _, bail};
-use onsale_payments::sandbox::{PAGE, PAYMENTS, REFUNDS};
+use onsale_payments::sandbox::{CHANGES, PAGE, PAYMENTS, REFUNDS};
 use onsale_payments::signature::standard::Key;
 
 use ledger::Ledger;
@@ -114,6 +114,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 .route(&payment("/debit"), post().to(api::end_debit))
                 .route(&payment("/refund"), post().to(api::refund_outside))
                 .route(REFUNDS, post().to(api::refund))
+                .route(CHANGES, get().to(api::changes))
                 .route("/v1/switches", get().to(api::switches))
                 .route("/v1/switches", put().to(api::set_switches))
                 .route("/v1/statement", get().to(api::statement))

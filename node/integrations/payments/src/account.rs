@@ -8,6 +8,7 @@
 
 mod alipay;
 mod cache;
+pub mod changes;
 mod config;
 mod paypal;
 pub mod probe;
@@ -30,6 +31,7 @@ use std::net::IpAddr;
 use crate::PaymentId;
 use crate::sandbox::{Charge, OutsideRefund, PaymentStatus, Refund, RefundState};
 use crate::signature::VerifyError;
+use changes::{Changes, ReadStatement};
 use wire::Message;
 
 /// An order number that is never used, for testing credentials.
@@ -81,10 +83,19 @@ pub trait Account: Send + Sync {
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure>;
 
     /// Returns the HTTP status and body that acknowledge a webhook, so that the provider stops retrying it.
-    fn receipt(&self) -> (u16, &'static str);
+    fn receipt(&self, webhook: &Message) -> (u16, &'static str);
 
     /// Fetches the statement of a day, in a format that reconciliation reads.
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure>;
+
+    /// Lists the charges, refunds and disputes of up to one day, beginning at or before the Unix time `from_s`. Its
+    /// requests grow with the number of those, and it moves no money.
+    fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure>;
+
+    /// Reads one charge with all its refunds and disputes. Returns `None` if the provider has no such call.
+    fn look_up_charge(&self, _charge: &str) -> Result<Option<PaymentStatus>, Failure> {
+        Ok(None)
+    }
 }
 
 /// The immutable details of a payment.
@@ -203,6 +214,11 @@ pub fn is_internal(address: IpAddr) -> bool {
         IpAddr::V4(it) => it.is_loopback() || it.is_private(),
         IpAddr::V6(it) => it.is_loopback() || it.is_unique_local(),
     }
+}
+
+/// Raises a problem, and keeps the work due until the provider reports a status that is known.
+fn unknown_status(status: &str) -> Failure {
+    Failure::Blocked(text::reason("the provider reports an unknown status", status, ""))
 }
 
 fn charge(id: &str, amount: i64, currency: &str) -> Charge {

@@ -14,6 +14,8 @@ pub const PAGE: &str = "/pay";
 pub const PAYMENTS: &str = "/v1/payments";
 /// The path to which refunds are posted.
 pub const REFUNDS: &str = "/v1/refunds";
+/// The path that answers a [`ChangesQuery`] with a [`ChangesPage`].
+pub const CHANGES: &str = "/v1/changes";
 
 /// The parameters of a payment page.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
@@ -92,6 +94,12 @@ pub struct Charge {
     /// The provider's reason for the latest failed refund in `refunds`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub refund_failure: Option<String>,
+    /// The fee that a Stripe Connect platform got, if the provider reports it.
+    #[serde(skip)]
+    pub platform_fee: Option<i64>,
+    /// A status of its refunds or disputes that this version does not know.
+    #[serde(skip)]
+    pub unknown_status: Option<String>,
 }
 
 /// A refund that Onsale did not request: one made in the provider's dashboard, or a reversal.
@@ -174,6 +182,21 @@ pub struct CreateRefund {
     /// `None` refunds the whole charge.
     #[serde(default)]
     pub amount: Option<i64>,
+}
+
+/// Asks for the payments whose money has moved since a time.
+#[derive(Clone, Copy, Debug, Serialize, Deserialize)]
+pub struct ChangesQuery {
+    /// In Unix seconds.
+    pub from_s: u64,
+    /// The `next` of the previous page, or 0.
+    pub cursor: usize,
+}
+
+#[derive(Clone, Debug, Serialize, Deserialize)]
+pub struct ChangesPage {
+    pub payments: Vec<PaymentStatus>,
+    pub next: Option<usize>,
 }
 
 #[cfg(test)]

@@ -14,6 +14,7 @@
 mod compare;
 mod coverage;
 mod difference;
+mod entries;
 mod formats;
 mod join;
 mod money;
@@ -31,6 +32,7 @@ pub mod transfers;
 mod workbook;
 
 pub use difference::{Difference, DifferenceKind};
+pub use entries::entries;
 pub use order::{Kind, Movement, Order};
 pub use reconcile::{Error, Options, reconcile};
 pub use row::{Item, Row, RowKind};

@@ -5,7 +5,7 @@ use std::time::Duration;
 use actix_web::http::header::AUTHORIZATION;
 use actix_web::web::{Data, Json, Path, Query};
 use actix_web::{HttpRequest, HttpResponse};
-use onsale_payments::sandbox::{CreateRefund, DisputeState, PaymentStatus, RefundState};
+use onsale_payments::sandbox::{ChangesQuery, CreateRefund, DisputeState, PaymentStatus, RefundState};
 use serde_json::json;
 
 use super::ledger::{Delivery, Ledger};
@@ -41,6 +41,13 @@ fn authenticate_and_inject_faults(request: &HttpRequest, sandbox: &Sandbox) -> R
 pub async fn get_payment(request: HttpRequest, sandbox: Data<Sandbox>, payment: Path<String>) -> HttpResponse {
     match authenticate_and_inject_faults(&request, &sandbox) {
         Ok(()) => HttpResponse::Ok().json(sandbox.ledger().status(&payment)),
+        Err(error) => error,
+    }
+}
+
+pub async fn changes(request: HttpRequest, sandbox: Data<Sandbox>, query: Query<ChangesQuery>) -> HttpResponse {
+    match authenticate_and_inject_faults(&request, &sandbox) {
+        Ok(()) => HttpResponse::Ok().json(sandbox.ledger().changes(*query)),
         Err(error) => error,
     }
 }

@@ -4,7 +4,8 @@ use std::collections::HashMap;
 use std::fmt::Write as _;
 
 use onsale_payments::sandbox::{
-    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest, PaymentStatus, Refund, RefundState,
+    ChangesPage, ChangesQuery, Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentRequest,
+    PaymentStatus, Refund, RefundState,
 };
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -42,6 +43,7 @@ pub enum Delivery {
 }
 
 const LATE_MAX_S: u64 = 20;
+const PAGE_ROWS: usize = 500;
 
 impl Ledger {
     /// IDs start after `number`, so that different runs can use different IDs.
@@ -209,9 +211,18 @@ impl Ledger {
         }
     }
 
+    /// Returns the current status of each payment in a page of the statement's rows.
+    pub fn changes(&self, query: ChangesQuery) -> ChangesPage {
+        let rows = &self.rows.payments;
+        let first = rows.partition_point(|(at_s, _)| *at_s < query.from_s).max(query.cursor);
+        let page = rows.iter().skip(first).take(PAGE_ROWS);
+        let next = Some(first.saturating_add(PAGE_ROWS)).filter(|next| *next < rows.len());
+        ChangesPage { payments: page.map(|(_, payment)| self.status(payment)).collect(), next }
+    }
+
     /// Returns all transactions as CSV.
     pub fn statement(&self) -> String {
-        format!("time,kind,payment,id,amount,currency,fee\n{}", self.rows.0)
+        format!("time,kind,payment,id,amount,currency,fee\n{}", self.rows.csv)
     }
 
     /// Opens or decides a dispute about the remainder of a payment's first charge. `max` caps the amount that the buyer
@@ -247,13 +258,18 @@ const DISPUTE_FEE: i64 = 2_000;
 
 /// The statement's CSV rows.
 #[derive(Default)]
-struct Rows(String);
+struct Rows {
+    csv: String,
+    /// The Unix time and the payment of each row.
+    payments: Vec<(u64, String)>,
+}
 
 impl Rows {
     fn add(&mut self, kind: &str, payment: &str, charge: &Charge, amount: i64, fee: i64) {
         let (Charge { id, currency, .. }, at_ms) = (charge, super::now_s() * 1_000);
         // Writing to a string does not fail.
-        let _ = writeln!(self.0, "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}");
+        let _ = writeln!(self.csv, "{at_ms},{kind},{payment},{id},{amount},{currency},{fee}");
+        self.payments.push((at_ms / 1_000, payment.to_owned()));
     }
 }
 

@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use serde_json::value::RawValue;
 use serde_json::{Map, Value, json};
 
+use super::changes::{self, Changes, Origin, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{
     format_beijing_time, format_hundredths, id, missing, parse_hundredths, query, reason, refund_number, safe_id,
@@ -18,7 +19,7 @@ use super::text::{
 use super::wire::{Message, Request};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, charge,
-    outside_refund, paid, unpaid,
+    outside_refund, paid, unknown_status, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -98,7 +99,8 @@ impl Account for Alipay {
                 let amount = parse_hundredths(string(&trade["total_amount"]))?;
                 Ok(paid(terms.id, vec![charge(id(&trade["trade_no"])?, amount, "CNY")]))
             }
-            status => Ok(unpaid(terms.id, status != "TRADE_CLOSED")),
+            status @ ("WAIT_BUYER_PAY" | "TRADE_CLOSED") => Ok(unpaid(terms.id, status != "TRADE_CLOSED")),
+            status => Err(unknown_status(status)),
         }
     }
 
@@ -155,8 +157,12 @@ impl Account for Alipay {
         // A fully refunded trade also has the status `TRADE_CLOSED`, so only a trade without a refund can be unpaid.
         let status = field("trade_status");
         if !is_refund && !matches!(status, "TRADE_SUCCESS" | "TRADE_FINISHED") {
-            let is_open = status != "TRADE_CLOSED";
-            return Ok(WebhookEvent::Stands(unpaid(payment, is_open)));
+            return match status {
+                "WAIT_BUYER_PAY" | "TRADE_CLOSED" => {
+                    Ok(WebhookEvent::Stands(unpaid(payment, status != "TRADE_CLOSED")))
+                }
+                _ => Err(unknown_status(status)),
+            };
         }
         let mut charge = charge(safe_id(field("trade_no"))?, parse_hundredths(field("total_amount"))?, "CNY");
         // The webhook has only the sum of all refunds. One of our own, whose request ID has a refund number, is
@@ -183,7 +189,7 @@ impl Account for Alipay {
     }
 
     /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self) -> (u16, &'static str) {
+    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "success")
     }
 
@@ -198,6 +204,15 @@ impl Account for Alipay {
             return Err(response.failure(""));
         }
         Ok(response.message.body)
+    }
+
+    fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
+        let fetch = |day| changes::entries(self.statement(day), &["BILLNOTEXIST", "NOBILLDATA"], read);
+        Changes::of_statement((from_s, self.context.transport.now_s(), 8), fetch, |entry| {
+            // A refund without a request number is identified by the number of its trade.
+            let trade = entry.payment.and_then(|it| it.short()).unwrap_or_default();
+            Ok(Origin::of_request(&entry.request, if entry.request.is_empty() { &trade } else { &entry.request }))
+        })
     }
 }
 

@@ -45,6 +45,8 @@ pub enum AccountConfig {
         private_key: PathBuf,
         serial: String,
         api_v3_key: Secret,
+        #[serde(default, skip_serializing_if = "Option::is_none")]
+        api_v2_key: Option<Secret>,
         wechatpay_keys: BTreeMap<String, PathBuf>,
         #[serde(default = "enabled")]
         h5: bool,
@@ -116,7 +118,10 @@ impl AccountConfig {
                 ],
             ),
             Self::Alipay { api, app_id, .. } => (api, vec![("app_id", app_id)]),
-            Self::Wechatpay { api, merchant_id, app_id, serial, api_v3_key, wechatpay_keys, .. } => {
+            Self::Wechatpay { api, merchant_id, app_id, serial, api_v3_key, api_v2_key, wechatpay_keys, .. } => {
+                if api_v2_key.as_ref().is_some_and(|key| key.0.len() != 32) {
+                    return Err(("api_v2_key", "must have 32 characters"));
+                }
                 if api_v3_key.0.len() != 32 {
                     return Err(("api_v3_key", "must have 32 characters"));
                 }
@@ -227,21 +232,30 @@ impl AccountConfig {
                 signer: signer(&private_key)?,
                 alipay_key: public_key(&alipay_key)?,
             }),
-            Self::Wechatpay { api, merchant_id, app_id, private_key, serial, api_v3_key, wechatpay_keys, h5 } => {
-                Arc::new(wechatpay::Wechatpay {
-                    h5,
-                    context,
-                    api: base(api),
-                    merchant_id,
-                    app_id,
-                    signer: signer(&private_key)?,
-                    serial,
-                    api_v3_key,
-                    keys: (wechatpay_keys.into_iter())
-                        .map(|(serial, file)| Ok((serial, public_key(&file)?)))
-                        .collect::<Result<_, Message>>()?,
-                })
-            }
+            Self::Wechatpay {
+                api,
+                merchant_id,
+                app_id,
+                private_key,
+                serial,
+                api_v3_key,
+                api_v2_key,
+                wechatpay_keys,
+                h5,
+            } => Arc::new(wechatpay::Wechatpay {
+                h5,
+                context,
+                api: base(api),
+                merchant_id,
+                app_id,
+                signer: signer(&private_key)?,
+                serial,
+                api_v3_key,
+                api_v2_key,
+                keys: (wechatpay_keys.into_iter())
+                    .map(|(serial, file)| Ok((serial, public_key(&file)?)))
+                    .collect::<Result<_, Message>>()?,
+            }),
             Self::Unionpay { api, file_api, merchant_id, private_key, serial, issuer, is_test } => {
                 Arc::new(unionpay::Unionpay {
                     context,

@@ -1,6 +1,7 @@
 //! PayPal's Orders API, version 2. The buyer only approves, and no money moves until we capture. PayPal cannot look up
 //! an order by our reference, so we find it by repeating its creation with the same request ID.
 
+mod changes;
 mod orders;
 mod probe;
 mod refunds;
@@ -16,6 +17,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde_json::{Value, json};
 
 use super::cache::lock;
+use super::changes::{Changes, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{format_hundredths, id, items, missing, parse_hundredths, reason, safe_id, string};
 use super::wire::{Message, Request, Response};
@@ -155,12 +157,27 @@ impl Account for Paypal {
     }
 
     /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self) -> (u16, &'static str) {
+    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "")
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
         statement::fetch(self, day)
+    }
+
+    fn changes(&self, from_s: u64, _: ReadStatement) -> Result<Changes, Failure> {
+        changes::list(self, from_s)
+    }
+
+    fn look_up_charge(&self, charge: &str) -> Result<Option<PaymentStatus>, Failure> {
+        let mut status = webhook::disputed_status(self, charge)?;
+        for charge in status.iter_mut().flat_map(|it| &mut it.charges) {
+            self.list_refunds(charge)?;
+            if let Some(case) = self.latest_dispute(&charge.id)? {
+                refunds::add_dispute(charge, &case)?;
+            }
+        }
+        Ok(status)
     }
 }
 

@@ -4,6 +4,7 @@
 //! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 mod amounts;
+mod changes;
 mod charges;
 mod checkout;
 mod probe;
@@ -17,9 +18,10 @@ use serde_json::Value;
 pub use self::amounts::Connect;
 use self::amounts::from_stripe;
 pub(crate) use self::amounts::{chargeable, to_stripe};
-use self::charges::{add_refund, is_captured, refund_number, refund_state};
+use self::charges::{add_refund, refund_number, refund_state};
+use super::changes::{Changes, ReadStatement};
 use super::probe::{Probe, require};
-use super::text::{id, missing, query, string};
+use super::text::{id, missing, query, safe_id, string};
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
@@ -197,23 +199,25 @@ impl Account for Stripe {
             "refund" | "dispute" if object["charge"].is_string() => &object["charge"],
             _ => return Ok(WebhookEvent::Nothing),
         };
-        let fetched = self.get(&format!("/v1/charges/{}?expand%5B%5D=refunds", id(charge)?))?;
-        match payment_id(&fetched) {
-            Some(payment) if is_captured(&fetched) => {
-                let charge = self.read_charge(&fetched, object["object"] == "refund")?;
-                Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
-            }
-            _ => Ok(WebhookEvent::Nothing),
-        }
+        let status = self.fetch_charge(id(charge)?, object["object"] == "refund")?;
+        Ok(status.map_or(WebhookEvent::Nothing, WebhookEvent::Stands))
     }
 
     /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self) -> (u16, &'static str) {
+    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "")
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
         statement::fetch(self, day)
+    }
+
+    fn changes(&self, from_s: u64, _: ReadStatement) -> Result<Changes, Failure> {
+        changes::list(self, from_s)
+    }
+
+    fn look_up_charge(&self, charge: &str) -> Result<Option<PaymentStatus>, Failure> {
+        self.fetch_charge(safe_id(charge)?, true)
     }
 }
 

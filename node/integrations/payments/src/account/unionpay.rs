@@ -11,6 +11,7 @@ use std::ops::RangeInclusive;
 
 use ring::digest::{SHA256, digest};
 
+use super::changes::{self, Changes, Entry, Origin, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{format_beijing_time, missing, query, reason, safe_id};
 use super::wire::{Message, Request};
@@ -141,7 +142,7 @@ impl Account for Unionpay {
     }
 
     /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self) -> (u16, &'static str) {
+    fn receipt(&self, _webhook: &Message) -> (u16, &'static str) {
         (200, "ok")
     }
 
@@ -171,6 +172,12 @@ impl Account for Unionpay {
             Ok(length) if (length as u64) < FILE_BYTES_MAX => Ok(file),
             _ => Err(missing("fileContent")),
         }
+    }
+
+    fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
+        let fetch = |day| changes::entries(self.statement(day), &["RESPCODE 98"], read);
+        // A settlement day ends at 23:00 in Beijing, which is midnight at UTC+9.
+        Changes::of_statement((from_s, self.context.transport.now_s(), 9), fetch, |entry| self.origin(entry))
     }
 }
 
@@ -249,17 +256,27 @@ impl Unionpay {
         }
     }
 
+    /// Finds out whose refund a statement lists. Only a query returns the payment that Onsale sent with it.
+    fn origin(&self, refund: &Entry) -> Result<Origin, Failure> {
+        let hash = refund.request.strip_prefix('R').unwrap_or_default();
+        if hash.len() != 31 || !hash.bytes().all(|byte| matches!(byte, b'0'..=b'9' | b'a'..=b'f')) {
+            return Ok(Origin::Outside(refund.id.clone()));
+        }
+        // A query ID contains the transaction's time, without the century.
+        let time = format!("20{}", refund.id.get(2..14).unwrap_or_default());
+        let own = self.find_at(&refund.request, &time)?.and_then(|reply| parse_refund(&reply));
+        Ok(own.map_or(Origin::Unassigned, |it| Origin::Own(it.terms.id, it.number)))
+    }
+
     /// Queries a transaction. Returns `None` if UnionPay has none with that number and time.
     fn find(&self, number: &str, at_s: u64) -> Result<Option<Fields>, Failure> {
+        self.find_at(number, &format_beijing_time(at_s, TIME_FORMAT))
+    }
+
+    fn find_at(&self, number: &str, time: &str) -> Result<Option<Fields>, Failure> {
         let request = self.request(
             format!("{}/gateway/api/queryTrans.do", self.api),
-            &[
-                ("txnType", "00"),
-                ("txnSubType", "00"),
-                ("bizType", "000000"),
-                ("orderId", number),
-                ("txnTime", &format_beijing_time(at_s, TIME_FORMAT)),
-            ],
+            &[("txnType", "00"), ("txnSubType", "00"), ("bizType", "000000"), ("orderId", number), ("txnTime", time)],
         )?;
         let reply = self.call(&request)?;
         match field(&reply, "respCode") {

@@ -4,6 +4,7 @@
 //! An *outside refund* is one that Onsale did not request, such as one made in the dashboard of the provider.
 
 mod probe;
+mod refund_notice;
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -12,12 +13,13 @@ use ring::digest::{SHA1_FOR_LEGACY_USE_ONLY, digest};
 use ring::rand::{SystemRandom, generate};
 use serde_json::{Value, json};
 
+use super::changes::{self, Changes, Origin, ReadStatement};
 use super::probe::{Probe, require};
-use super::text::{format_beijing_time, id, integer, missing, query, refund_number, string};
+use super::text::{format_beijing_time, id, integer, missing, query, reason, refund_number, string};
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
-    charge, outside_refund, paid, unpaid,
+    charge, outside_refund, paid, unknown_status, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -37,6 +39,8 @@ pub struct Wechatpay {
     /// The serial number of the merchant's certificate.
     pub serial: String,
     pub api_v3_key: Secret,
+    /// Decrypts the notices of refunds that were made on the merchant platform.
+    pub api_v2_key: Option<Secret>,
     /// WeChat Pay's public keys or certificates, by the id that its messages name.
     pub keys: BTreeMap<String, String>,
     /// Whether phones get an H5 payment.
@@ -151,12 +155,15 @@ impl Account for Wechatpay {
         let result = self.parse(response)?;
         match string(&result["status"]) {
             "ABNORMAL" => Err(Failure::Blocked("ABNORMAL: finish the refund on the merchant platform".into())),
-            status => refund.existing_status(refund_state(status), integer(&result["amount"]["refund"])),
+            status => refund.existing_status(refund_state(status)?, integer(&result["amount"]["refund"])),
         }
     }
 
     /// Verifies and interprets a webhook. `WebhookEvent::Stands` carries the current status of a payment.
     fn hear(&self, webhook: &Message) -> Result<WebhookEvent, Failure> {
+        if let Some(notice) = refund_notice::parse(webhook) {
+            return refund_notice::handle(self, &notice);
+        }
         self.verify(webhook)?;
         let event = webhook.json();
         let plaintext = self.decrypt(&event["resource"])?;
@@ -168,22 +175,15 @@ impl Account for Wechatpay {
         if event["event_type"] == "TRANSACTION.SUCCESS" {
             return trade_status(payment, &data).map(WebhookEvent::Stands);
         }
-        let Some(name) = data["out_refund_no"].as_str() else {
+        if !data["out_refund_no"].is_string() {
             return Ok(WebhookEvent::Nothing);
-        };
-        let mut charge = charge(id(&data["transaction_id"])?, integer(&data["amount"]["total"])?, "CNY");
-        let state = refund_state(string(&data["refund_status"]));
-        let amount = integer(&data["amount"]["refund"])?;
-        match refund_number(name) {
-            Some((_, number)) => charge.refunds.push(Refund { number, state, amount }),
-            None => charge.outside.push(outside_refund(data["refund_id"].as_str().unwrap_or(name), state, amount)),
         }
-        Ok(WebhookEvent::Stands(paid(payment, vec![charge])))
+        refund_status(payment, &data, string(&data["refund_status"])).map(WebhookEvent::Stands)
     }
 
     /// Returns the HTTP status and body that acknowledge a webhook.
-    fn receipt(&self) -> (u16, &'static str) {
-        (204, "")
+    fn receipt(&self, webhook: &Message) -> (u16, &'static str) {
+        if refund_notice::parse(webhook).is_some() { (200, refund_notice::RECEIPT) } else { (204, "") }
     }
 
     fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
@@ -200,6 +200,13 @@ impl Account for Wechatpay {
             return Err(VerifyError::Wrong.into());
         }
         Ok(response.message.body)
+    }
+
+    fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
+        let fetch = |day| changes::entries(self.statement(day), &["NOSTATEMENTEXIST"], read);
+        Changes::of_statement((from_s, self.context.transport.now_s(), 8), fetch, |entry| {
+            Ok(Origin::of_request(&entry.request, if entry.id.is_empty() { &entry.request } else { &entry.id }))
+        })
     }
 }
 
@@ -320,16 +327,35 @@ fn trade_status(payment: PaymentId, trade: &Value) -> Result<PaymentStatus, Fail
             let id = id(&trade["transaction_id"])?;
             Ok(paid(payment, vec![charge(id, amount, currency)]))
         }
-        state => Ok(unpaid(payment, !matches!(state, "CLOSED" | "REVOKED"))),
+        "NOTPAY" | "USERPAYING" | "ACCEPT" | "PAYERROR" => Ok(unpaid(payment, true)),
+        "CLOSED" | "REVOKED" => Ok(unpaid(payment, false)),
+        state => Err(unknown_status(state)),
     }
 }
 
+/// Describes a payment by one of its refunds.
+fn refund_status(payment: PaymentId, refund: &Value, status: &str) -> Result<PaymentStatus, Failure> {
+    let mut charge = charge(id(&refund["transaction_id"])?, integer(&refund["amount"]["total"])?, "CNY");
+    let (name, amount) = (string(&refund["out_refund_no"]), integer(&refund["amount"]["refund"])?);
+    // The money of a refund has left until WeChat Pay says otherwise.
+    let state = refund_state(status).unwrap_or_else(|_| {
+        charge.unknown_status = Some(reason("refund", status, ""));
+        RefundState::Pending
+    });
+    match refund_number(name) {
+        Some((_, number)) => charge.refunds.push(Refund { number, state, amount }),
+        None => charge.outside.push(outside_refund(refund["refund_id"].as_str().unwrap_or(name), state, amount)),
+    }
+    Ok(paid(payment, vec![charge]))
+}
+
 /// An abnormal refund stays pending: its money has left, and the merchant decides where it goes.
-fn refund_state(status: &str) -> RefundState {
+fn refund_state(status: &str) -> Result<RefundState, Failure> {
     match status {
-        "SUCCESS" => RefundState::Done,
-        "CLOSED" => RefundState::Failed,
-        _ => RefundState::Pending,
+        "SUCCESS" => Ok(RefundState::Done),
+        "CLOSED" => Ok(RefundState::Failed),
+        "PROCESSING" | "ABNORMAL" => Ok(RefundState::Pending),
+        _ => Err(unknown_status(status)),
     }
 }
 

@@ -1,5 +1,8 @@
 //! Verifies WeChat Pay API v3 messages. They are signed with RSA, and a webhook's payload is also encrypted.
 
+use aes::Aes256;
+use aes::cipher::{Array, BlockCipherDecrypt as _, KeyInit as _};
+use md5::{Digest as _, Md5};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
 use super::{VerifyError, base64, check_age, check_rsa};
@@ -40,5 +43,23 @@ pub fn decrypt(key: &str, sealed: EncryptedResource<'_>) -> Result<Vec<u8>, Veri
     let plaintext = LessSafeKey::new(key).open_in_place(nonce, aad, &mut text);
     let len = plaintext.map_err(|_| VerifyError::Wrong)?.len();
     text.truncate(len);
+    Ok(text)
+}
+
+/// Decrypts the `req_info` of a refund notice of API v2. Nothing authenticates the result.
+pub fn decrypt_v2(key: &str, ciphertext: &str) -> Result<Vec<u8>, VerifyError> {
+    let cipher = Aes256::new_from_slice(hex::encode(Md5::digest(key)).as_bytes()).map_err(|_| VerifyError::Key)?;
+    let mut text = base64(ciphertext)?;
+    let (blocks, []) = text.as_chunks_mut::<16>() else {
+        return Err(VerifyError::Unreadable);
+    };
+    for block in blocks {
+        let mut plain = Array::from(*block);
+        cipher.decrypt_block(&mut plain);
+        *block = plain.into();
+    }
+    // PKCS #7 pads with bytes that hold their own count.
+    let padding = text.last().map(|count| usize::from(*count)).filter(|count| (1..=16).contains(count));
+    text.truncate(text.len() - padding.ok_or(VerifyError::Wrong)?);
     Ok(text)
 }

@@ -34,6 +34,7 @@ const KINDS = {
     serial: "text",
     private_key: "key",
     api_v3_key: "secret",
+    api_v2_key: "optional_secret",
     wechatpay_key_id: "text",
     wechatpay_key: "key",
     api: "https://api.mch.weixin.qq.com",
@@ -131,9 +132,10 @@ function settingField(name, type, platforms, existing) {
   const value = existing?.settings[name];
   const hint = has(`${key}.hint`) ? t(`${key}.hint`) : undefined;
   const plain = { autocapitalize: "off", spellcheck: "false" };
-  const secret = { ...plain, required: !existing, placeholder: existing && t("accounts.kept") };
+  const secret = { ...plain, required: !existing && type !== "optional_secret", placeholder: existing && t("accounts.kept") };
   switch (type) {
     case "secret":
+    case "optional_secret":
       return input(
         label,
         name,

@@ -52,7 +52,7 @@ impl Admin {
         let settings = [old, new].map(stored::settings);
         let kind = if new.kind.is_empty() { &old.kind } else { &new.kind };
         for (name, field) in stored::fields(kind) {
-            change = if *field == Field::Secret {
+            change = if matches!(field, Field::Secret | Field::OptionalSecret) {
                 let is_changed = match &secrets {
                     [Some(old), Some(new)] => old.get(*name) != new.get(*name),
                     _ => old.encrypted_secrets != new.encrypted_secrets,

@@ -30,11 +30,12 @@ pub enum Field {
     Flag,
     /// Stored encrypted, and never returned.
     Secret,
+    OptionalSecret,
 }
 
 #[rustfmt::skip] // A table.
 pub const KINDS: [(&str, &[(&str, Field)]); 7] = {
-    use Field::{Address, Flag, Optional, Secret, Text};
+    use Field::{Address, Flag, Optional, OptionalSecret, Secret, Text};
     [
         ("stripe", &[("api", Address), ("secret_key", Secret), ("webhook_secret", Secret)]),
         (PLATFORM, &[("api", Address), ("secret_key", Secret), ("webhook_secret", Secret)]),
@@ -42,7 +43,8 @@ pub const KINDS: [(&str, &[(&str, Field)]); 7] = {
         ("paypal", &[("api", Address), ("merchant_id", Text), ("client_id", Text), ("client_secret", Secret), ("webhook_id", Text)]),
         ("alipay", &[("api", Address), ("app_id", Text), ("private_key", Secret), ("alipay_key", Secret), ("mobile_web", Flag)]),
         ("wechatpay", &[("api", Address), ("merchant_id", Text), ("app_id", Text), ("private_key", Secret), ("serial", Text),
-            ("api_v3_key", Secret), ("wechatpay_key_id", Text), ("wechatpay_key", Secret), ("h5", Flag)]),
+            ("api_v3_key", Secret), ("wechatpay_key_id", Text), ("wechatpay_key", Secret), ("h5", Flag),
+            ("api_v2_key", OptionalSecret)]),
         ("unionpay", &[("api", Address), ("file_api", Address), ("merchant_id", Text), ("private_key", Secret), ("serial", Text),
             ("issuer", Secret), ("is_test", Flag)]),
     ]

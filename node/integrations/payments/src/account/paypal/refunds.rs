@@ -49,12 +49,12 @@ impl Paypal {
         }
         let (signed, _) = from_paypal(&refund["amount"])?;
         let (amount, is_reversal) = (signed.saturating_abs(), is_reversal || signed < 0);
-        let mut state = refund_state(refund);
+        let mut state = read_state(charge, refund);
         // Infer from dates and amounts whether this is the same money as a dispute, so that it is not counted twice.
         let overlaps_dispute = match self.latest_dispute(&charge.id) {
             Ok(None) => is_reversal,
             Ok(Some(case)) => {
-                let dispute = *charge.dispute.insert(parse_dispute(&case)?);
+                let dispute = add_dispute(charge, &case)?;
                 let seconds = |time: &Value| string(time).parse().ok().map(Timestamp::as_second);
                 let times = [&refund["create_time"], &refund["update_time"], reported_at];
                 let is_before_dispute = (times.into_iter().find_map(seconds))
@@ -93,7 +93,7 @@ impl Paypal {
         Ok(())
     }
 
-    fn latest_dispute(&self, capture: &str) -> Result<Option<Value>, Failure> {
+    pub(super) fn latest_dispute(&self, capture: &str) -> Result<Option<Value>, Failure> {
         let list = self.get(&format!("{DISPUTES}?disputed_transaction_id={capture}"))?;
         let disputes = items(&list["items"]).iter();
         match disputes.max_by_key(|it| string(&it["create_time"])) {
@@ -109,8 +109,17 @@ fn refund_number(refund: &Value) -> Option<u16> {
     payment.parse::<PaymentId>().ok().and(number.parse().ok())
 }
 
+/// Returns a refund's state, and notes a status that is not known.
+fn read_state(charge: &mut Charge, refund: &Value) -> RefundState {
+    let (state, status) = (refund_state(refund), string(&refund["status"]));
+    if state == RefundState::Pending && !matches!(status, "PENDING" | "") {
+        charge.unknown_status = Some(reason("refund", status, ""));
+    }
+    state
+}
+
 pub(crate) fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -> Result<(), Failure> {
-    let (state, (amount, _)) = (refund_state(refund), from_paypal(&refund["amount"])?);
+    let (state, (amount, _)) = (read_state(charge, refund), from_paypal(&refund["amount"])?);
     if state == RefundState::Failed {
         let status = string(&refund["status"]);
         let code = format!("{status} {}", string(&refund["status_details"]["reason"]));
@@ -121,7 +130,8 @@ pub(crate) fn add_own_refund(charge: &mut Charge, number: u16, refund: &Value) -
     Ok(())
 }
 
-pub(crate) fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
+/// Sets a charge's dispute, and returns it.
+pub(super) fn add_dispute(charge: &mut Charge, case: &Value) -> Result<Dispute, Failure> {
     let (claimed, currency) = from_paypal(&case["dispute_amount"])?;
     let amount_of = |money: &Value| {
         let (amount, its_currency) = from_paypal(money).ok()?;
@@ -138,21 +148,28 @@ pub(crate) fn parse_dispute(case: &Value) -> Result<Dispute, Failure> {
     let settlement = paid_by_seller(&["DISPUTE_SETTLEMENT"]);
     let fees = paid_by_seller(&["DISPUTE_FEE", "CHARGEBACK_FEE"]);
     let lost = amount_of(&case["dispute_outcome"]["amount_refunded"]).or(settlement);
-    let (state, amount) = match (dispute_state(case), lost) {
+    let state = dispute_state(case).unwrap_or_else(|| {
+        charge.unknown_status = Some(reason("dispute", string(&case["dispute_outcome"]["outcome_code"]), ""));
+        // The money that has moved decides. If PayPal lists none, the tickets stay blocked.
+        if lost.is_some() { DisputeState::Lost } else { DisputeState::Open }
+    });
+    let (state, amount) = match (state, lost) {
         // A lost dispute that took none of the payment from the seller counts as won.
         (DisputeState::Lost, Some(..=0)) => (DisputeState::Won, claimed),
         (DisputeState::Lost, Some(lost)) => (DisputeState::Lost, lost),
         (state, _) => (state, claimed),
     };
-    Ok(Dispute { state, amount, fee: fees.unwrap_or(0).max(0) })
+    Ok(*charge.dispute.insert(Dispute { state, amount, fee: fees.unwrap_or(0).max(0) }))
 }
 
-fn dispute_state(dispute: &Value) -> DisputeState {
-    match string(&dispute["dispute_outcome"]["outcome_code"]) {
+/// Returns `None` for an outcome that is not known.
+fn dispute_state(dispute: &Value) -> Option<DisputeState> {
+    Some(match string(&dispute["dispute_outcome"]["outcome_code"]) {
         _ if dispute["status"] != "RESOLVED" => DisputeState::Open,
         "RESOLVED_BUYER_FAVOUR" | "ACCEPTED" => DisputeState::Lost,
         "RESOLVED_SELLER_FAVOUR" | "RESOLVED_WITH_PAYOUT" | "CANCELED_BY_BUYER" | "DENIED" => DisputeState::Won,
         // A new dispute about the same payment has replaced this one.
-        _ => DisputeState::Open,
-    }
+        "NONE" => DisputeState::Open,
+        _ => return None,
+    })
 }

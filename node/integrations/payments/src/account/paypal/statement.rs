@@ -11,10 +11,21 @@ use crate::account::{Date, Failure};
 pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
     let from_s = midnight_s(day);
     let mut rows = Rows::new();
-    let mut periods = vec![(from_s, from_s + DAY_S - 1)];
+    visit(paypal, from_s, from_s + DAY_S - 1, |entry| add(&mut rows, entry))?;
+    Ok(rows.into_bytes())
+}
+
+/// Visits the transactions of a period, including those of its last second.
+pub(super) fn visit(
+    paypal: &Paypal,
+    first_s: u64,
+    last_s: u64,
+    mut visit: impl FnMut(&Value) -> Result<(), Failure>,
+) -> Result<(), Failure> {
+    let mut periods = vec![(first_s, last_s)];
     while let Some((first_s, last_s)) = periods.pop() {
         match search(paypal, first_s, last_s) {
-            Ok(entries) => entries.iter().try_for_each(|it| add(&mut rows, it))?,
+            Ok(entries) => entries.iter().try_for_each(&mut visit)?,
             // PayPal serves at most 10,000 transactions for one period.
             Err(error) if first_s < last_s && error.to_string().contains("RESULTSET_TOO_LARGE") => {
                 let middle_s = first_s.midpoint(last_s);
@@ -23,10 +34,9 @@ pub fn fetch(paypal: &Paypal, day: Date) -> Result<Vec<u8>, Failure> {
             Err(error) => return Err(error),
         }
     }
-    Ok(rows.into_bytes())
+    Ok(())
 }
 
-/// Returns the transactions of a period, including those of its last second.
 fn search(paypal: &Paypal, first_s: u64, last_s: u64) -> Result<Vec<Value>, Failure> {
     let mut entries = Vec::new();
     for page in 1..=PAGES_MAX as u64 {

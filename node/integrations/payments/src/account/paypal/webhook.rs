@@ -119,15 +119,20 @@ fn handle_refund(paypal: &Paypal, event: &Value) -> Result<Option<PaymentStatus>
 fn handle_dispute(paypal: &Paypal, name: &str) -> Result<Option<PaymentStatus>, Failure> {
     let dispute = paypal.get(&format!("{}/{name}", refunds::DISPUTES))?;
     let capture_id = string(&dispute["disputed_transactions"][0]["seller_transaction_id"]);
+    let mut status = disputed_status(paypal, capture_id)?;
+    for charge in status.iter_mut().flat_map(|it| &mut it.charges) {
+        refunds::add_dispute(charge, &dispute)?;
+    }
+    Ok(status)
+}
+
+/// Reads the payment of a capture that may be disputed.
+pub(super) fn disputed_status(paypal: &Paypal, capture_id: &str) -> Result<Option<PaymentStatus>, Failure> {
     let mut capture = fetch_capture(paypal, capture_id)?;
     // PayPal shows a capture as pending while it holds the disputed money.
     let reason = string(&capture["status_details"]["reason"]);
     if capture["status"] == "PENDING" && matches!(reason, "BUYER_COMPLAINT" | "CHARGEBACK") {
         capture["status"] = "COMPLETED".into();
     }
-    let mut status = payment_status(paypal, &capture)?;
-    for charge in status.iter_mut().flat_map(|it| &mut it.charges) {
-        charge.dispute = Some(refunds::parse_dispute(&dispute)?);
-    }
-    Ok(status)
+    payment_status(paypal, &capture)
 }

@@ -4,7 +4,7 @@
 
 use serde_json::Value;
 
-use super::{Stripe, currency, from_stripe};
+use super::{Stripe, currency, from_stripe, payment_id};
 use crate::PaymentId;
 use crate::account::text::{id, integer, items, missing, query, reason, string};
 use crate::account::{Failure, charge, outside_refund, paid, processing, refused, unpaid};
@@ -67,15 +67,29 @@ impl Stripe {
         Ok(paid(payment, charges))
     }
 
-    /// Reads a charge. `has_refund` forces a lookup of its refunds, because its own fields do not show failed ones.
-    pub(super) fn read_charge(&self, json: &Value, has_refund: bool) -> Result<Charge, Failure> {
+    /// Fetches a charge with its refunds and disputes, if it has collected one of Onsale's payments.
+    pub(super) fn fetch_charge(&self, id: &str, has_refund: bool) -> Result<Option<PaymentStatus>, Failure> {
+        let json = self.get(&format!("/v1/charges/{id}?expand%5B%5D=refunds"))?;
+        let payment = payment_id(&json).filter(|_| is_captured(&json));
+        payment.map(|payment| Ok(paid(payment, vec![self.read_charge(&json, has_refund)?]))).transpose()
+    }
+
+    /// Reads a charge without its refunds and disputes. It makes no request.
+    pub(super) fn parse_charge(&self, json: &Value) -> Result<Charge, Failure> {
         self.note_mode(json);
         let (captured, currency) = (integer(&json["amount_captured"])?, currency(json));
-        let mut charge = match from_stripe(captured, &currency) {
-            Ok(amount) => charge(id(&json["id"])?, amount, &currency),
+        let Ok(amount) = from_stripe(captured, &currency) else {
             // The amount is not a whole number of minor units. Without a currency, it matches no price.
-            Err(_) => charge(id(&json["id"])?, captured, ""),
+            return Ok(charge(id(&json["id"])?, captured, ""));
         };
+        let fee = json.get("application_fee_amount").filter(|_| self.connect.is_some());
+        let platform_fee = fee.map(|it| from_stripe(it.as_i64().unwrap_or(0), &currency)).transpose()?;
+        Ok(Charge { platform_fee, ..charge(id(&json["id"])?, amount, &currency) })
+    }
+
+    /// Reads a charge. `has_refund` forces a lookup of its refunds, because its own fields do not show failed ones.
+    fn read_charge(&self, json: &Value, has_refund: bool) -> Result<Charge, Failure> {
+        let mut charge = self.parse_charge(json)?;
         // Use the embedded list of refunds only if it is present and complete.
         if json["refunds"]["has_more"] == false {
             for refund in items(&json["refunds"]["data"]) {
@@ -94,7 +108,7 @@ impl Stripe {
             disputes.sort_by_key(|it| (it["created"].as_i64(), string(&it["id"]).to_owned()));
             for listed in &disputes {
                 // A sale tracks only one dispute per charge. Any further lost dispute counts as a refund.
-                match parse_dispute(listed)? {
+                match parse_dispute(listed, &mut charge.unknown_status)? {
                     first if charge.dispute.is_none() => charge.dispute = first,
                     Some(further) if further.state == DisputeState::Lost => {
                         let refund = outside_refund(id(&listed["id"])?, RefundState::Done, further.amount);
@@ -121,6 +135,10 @@ pub(crate) fn refund_number(refund: &Value) -> Option<u16> {
 /// Adds a refund to a charge. Onsale's own refunds stay sorted by number.
 pub fn add_refund(charge: &mut Charge, json: &Value) -> Result<(), Failure> {
     let state = refund_state(json);
+    let status = string(&json["status"]);
+    if state == RefundState::Pending && !matches!(status, "pending" | "requires_action") {
+        charge.unknown_status = Some(reason("refund", status, ""));
+    }
     let amount = from_stripe(integer(&json["amount"])?, &currency(json))?;
     let Some(number) = refund_number(json) else {
         let refund = outside_refund(id(&json["id"])?, state, amount);
@@ -150,13 +168,28 @@ pub(crate) fn refund_state(refund: &Value) -> RefundState {
     }
 }
 
-fn parse_dispute(json: &Value) -> Result<Option<Dispute>, Failure> {
+/// Reads a dispute, unless it has taken no money. A status that is not known goes into `unknown`.
+fn parse_dispute(json: &Value, unknown: &mut Option<String>) -> Result<Option<Dispute>, Failure> {
+    // These are in the currency of the balance, so only their sign is certain to apply to the charge.
+    let moved = items(&json["balance_transactions"]).iter().filter_map(|row| row["amount"].as_i64());
+    let net = moved.reduce(i64::saturating_add);
+    let while_taken = |state| net.map(|net| if net < 0 { state } else { DisputeState::Won });
     let state = match string(&json["status"]) {
-        "needs_response" | "under_review" => DisputeState::Open,
-        "won" => DisputeState::Won,
-        "lost" => DisputeState::Lost,
+        "needs_response" | "under_review" | "appeal_needs_response" | "appeal_under_review" => Some(DisputeState::Open),
+        "won" => Some(DisputeState::Won),
+        "lost" => Some(DisputeState::Lost),
         // An inquiry takes no money.
-        _ => return Ok(None),
+        "warning_needs_response" | "warning_under_review" | "warning_closed" | "charge_refunded" => None,
+        // The card network has either blocked the dispute, or resolved it with the merchant's money.
+        "prevented" => while_taken(DisputeState::Lost),
+        // Tickets are blocked and not cancelled, because the money may still come back.
+        status => {
+            *unknown = Some(reason("dispute", status, ""));
+            while_taken(DisputeState::Open)
+        }
+    };
+    let Some(state) = state else {
+        return Ok(None);
     };
     let total = |name: &str| {
         (items(&json["balance_transactions"]).iter())

@@ -5,7 +5,7 @@ use std::net::Ipv4Addr;
 use serde_json::json;
 
 use super::{REFUNDS, TRADES, Wechatpay, error_code, is_signature_test};
-use crate::account::probe::{Probe, Subject, no_disputes, trial_payment, webhook_in_request};
+use crate::account::probe::{Probe, Subject, Verdict, no_disputes, trial_payment, webhook_in_request};
 use crate::account::text::{DAY_S, format_beijing_time};
 use crate::account::wire::Response;
 use crate::account::{Account as _, Failure, PROBE_ORDER_ID, Purchase};
@@ -30,8 +30,16 @@ pub fn run(wechat: &Wechatpay, webhook_url: &str) -> Result<Vec<Probe>, Failure>
     let day = format_beijing_time(wechat.context.transport.now_s().saturating_sub(2 * DAY_S), "%Y-%m-%d");
     let bill = get(&format!("/v3/bill/tradebill?bill_date={day}&bill_type=ALL"));
     let remedy = "Resolve the account's restrictions on WeChat Pay's merchant platform.";
+    let mut refunds = Subject::Refund.needs(&refund, remedy);
+    if refunds.verdict == Verdict::Passed && wechat.api_v2_key.is_none() {
+        refunds = Subject::Refund.not_proven(
+            "The account may refund, but has no API v2 key. Tickets that are refunded on the merchant platform \
+             therefore admit until the next day's comparison.",
+            "Enter the API v2 key, or refund only in Onsale.",
+        );
+    }
     Ok(vec![
-        Subject::Refund.needs(&refund, remedy),
+        refunds,
         no_disputes(),
         Subject::Statement.needs(&[("download bills", bill)], remedy),
         Subject::Payee.passed(&format!("The money goes to the WeChat Pay merchant {merchant}.")),

@@ -181,10 +181,10 @@ fn merge(
         match field {
             // An empty value removes a plain setting. Secrets are not in `settings`, so it leaves a secret unchanged.
             _ if text.is_empty() => settings.remove(&name),
-            Field::Secret if text.len() > SECRET_BYTES_MAX => {
+            Field::Secret | Field::OptionalSecret if text.len() > SECRET_BYTES_MAX => {
                 return invalid("must be at most 8 KiB");
             }
-            Field::Secret => secrets.insert(name, text),
+            Field::Secret | Field::OptionalSecret => secrets.insert(name, text),
             Field::Flag if text.parse::<bool>().is_err() => {
                 return invalid("must be true or false");
             }
