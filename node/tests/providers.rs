@@ -10,6 +10,7 @@ pub mod accounts;
 pub mod browser;
 mod budget;
 mod checkout;
+mod comparison;
 mod external_refunds;
 mod fixture;
 mod hosted_pages;
@@ -45,8 +46,8 @@ for_providers!(sandbox stripe paypal alipay wechatpay unionpay: [
     suite::repeated_and_late_webhooks_report_the_same_charge,
     suite::forged_webhooks_are_rejected,
     suite::pending_refund_finishes_later,
-    suite::reused_refund_number_counts_only_what_was_paid,
-    suite::reused_refund_number_of_a_whole_refund_pays_the_rest_once,
+    suite::reused_refund_number_reports_the_lost_refund_and_pays_nothing,
     suite::amounts_and_order_numbers_respect_the_providers_limits,
     checkout::a_node_sells_refunds_and_reconciles,
+    comparison::what_only_the_provider_knows_is_recorded_once,
 ]);

@@ -286,6 +286,7 @@ impl Running {
             registry.clone(),
         )?;
         admin.watch_problems(problem_settings(&config, &registry)?);
+        admin.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
         print_addresses(&config);
 
         // Start the storefront. Joining a cluster continues in the background.

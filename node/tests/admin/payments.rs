@@ -255,7 +255,7 @@ async fn reused_refund_number_is_not_settled_by_a_late_webhook() {
             state["charges"][0]["refunds"][1]["state"] = "failed".into();
             // The sandbox's own webhook may still be on its way, and a replica may lag.
             let started = tokio::time::Instant::now();
-            while shop.await_payment(&order, |_| true).await.refunded > 0 {
+            while shop.await_payment(&order, |_| true).await.refunded > 500 {
                 assert!(started.elapsed() < TIMEOUT, "the failed refund is not owed");
                 shop.deliver_webhook(&state);
             }

@@ -5,7 +5,7 @@
 //! the mock, `quirk` selects a special behaviour, and `settled` is the amount for which a dispute was settled.
 
 use onsale_payments::account::wire::Message;
-use onsale_payments::account::{RefundRequest, WebhookEvent};
+use onsale_payments::account::{Failure, RefundRequest, WebhookEvent};
 use onsale_payments::sandbox::{Charge, DisputeState, RefundState};
 use serde_json::json;
 
@@ -139,4 +139,30 @@ fn paypal_dispute_about_an_unknown_transaction_is_ignored() {
     let (env, _) = paid_order("paypal");
     env.server.store().quirk = "knows no captures";
     assert_eq!(new_client(&env, 0).hear(&paypal_dispute(&env)), Ok(WebhookEvent::Nothing));
+}
+
+#[test]
+fn wechat_pay_notice_of_a_platform_refund_is_confirmed_by_a_query() {
+    // `openssl enc -aes-256-ecb` has encrypted the numbers of the first payment and of its first dashboard refund.
+    const ENCRYPTED: &str = "YDt3JSOIrKZyW9IuzOIw30Kb8+wqz7SwHxM6dz1CVxButfVPNy/zA51tdaT/Ml73UgKAc2RnxRqz8cBXD/n89meFgy\
+        wfhs1lxN7AZBCUQW/fOKQCxKE5c1Eu5/4rJ4gCmEsRMGMNCwZqwgWc+Jc+OD7/c99KCDYCSpVFozYcjeU=";
+    let notice = |encrypted: &str| {
+        let xml = format!("<xml><mch_id>1900001</mch_id><req_info><![CDATA[{encrypted}]]></req_info></xml>");
+        Message { body: xml.into_bytes(), ..Message::default() }
+    };
+    let (env, _) = paid_order("wechatpay");
+    let account = new_client(&env, 0);
+    assert!(account.hear(&notice(ENCRYPTED)).is_err());
+    refund_in_dashboard(&env, 10_000);
+    assert_eq!(charge_from(&env, &notice(ENCRYPTED)).remaining_amount(), 0);
+    assert!(account.receipt(&notice(ENCRYPTED)).1.contains("SUCCESS"));
+    assert!(matches!(account.hear(&notice(&"A".repeat(64))), Err(Failure::Signature(_))));
+}
+
+#[test]
+fn unknown_status_of_a_payment_is_not_taken_for_unpaid() {
+    let (env, refund) = paid_order("wechatpay");
+    env.server.store().quirk = "new status";
+    let result = new_client(&env, 0).ask(&refund.terms);
+    assert!(matches!(&result, Err(Failure::Blocked(reason)) if reason.contains("FROZEN")), "{result:?}");
 }

@@ -101,6 +101,8 @@ fn dispute_webhook_reports_the_current_state() {
         ("stripe", "dispute needs_response", Some((Open, 1_500))),
         ("stripe", "dispute won", Some((Won, 1_500))),
         ("stripe", "dispute lost", Some((Lost, 1_500))),
+        ("stripe", "dispute prevented", Some((Lost, 1_500))),
+        ("stripe", "dispute appeal_under_review", Some((Open, 1_500))),
         ("paypal", "", Some((Open, 0))),
         ("paypal", "dispute RESOLVED_SELLER_FAVOUR", Some((Won, 0))),
         ("paypal", "dispute RESOLVED_BUYER_FAVOUR", Some((Lost, 0))),

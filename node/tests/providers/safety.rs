@@ -17,7 +17,7 @@ fn call(venue: &Venue, method: &'static str, path: &str) -> Value {
 }
 
 /// Returns the cause of a problem, if the console shows it.
-fn problem(venue: &Venue, kind: &str) -> Option<String> {
+pub(super) fn problem(venue: &Venue, kind: &str) -> Option<String> {
     let list = call(venue, "GET", "/v1/problems");
     let found = list["problems"].as_array()?.iter().find(|it| it["kind"] == kind)?;
     Some(found["cause"].to_string())
@@ -78,7 +78,7 @@ fn return_page_distinguishes_a_cancellation_from_a_debit() {
 }
 
 /// Problems are found every few seconds, so faster polls would only cost CPU time.
-fn wait_slowly(condition: &str, check: impl Fn() -> Option<String>) -> String {
+pub(super) fn wait_slowly(condition: &str, check: impl Fn() -> Option<String>) -> String {
     wait_for(condition, || {
         std::thread::sleep(std::time::Duration::from_millis(300));
         check()

@@ -185,49 +185,22 @@ pub fn pending_refund_finishes_later(name: &str) {
     }
 }
 
-/// Pays 150.00 and makes refunds. The tests then act like a sale that lost those refunds in a restore.
-fn with_lost_refunds(env: &TestEnv, amounts: &[i64]) -> (PaymentTerms, String) {
+/// Acts like a sale that has lost a refund of 50.00 in a restore, and gives its number to another.
+pub fn reused_refund_number_reports_the_lost_refund_and_pays_nothing(name: &str) {
+    let env = TestEnv::new(name);
     let terms = env.terms(15_000, "CNY");
     let charge = env.buy(&terms);
-    for (number, amount) in (0..).zip(amounts) {
-        env.assert_refunded(&terms, &charge, number, *amount);
-    }
-    (terms, charge)
-}
-
-pub fn reused_refund_number_counts_only_what_was_paid(name: &str) {
-    let env = TestEnv::new(name);
-    let (terms, charge) = with_lost_refunds(&env, &[5_000]);
-    // Refund 0 has already paid 50.00, so reusing its number settles only a debt of at most that.
-    for (owed, result) in [(10_000, None), (5_000, Some(true)), (2_000, Some(true))] {
-        assert_eq!(env.refund(&terms, &charge, 0, owed), Some(result), "{owed}");
+    env.assert_refunded(&terms, &charge, 0, 5_000);
+    assert_eq!(env.refund(&terms, &charge, 0, 5_000), Some(Some(true)));
+    for owed in [2_000, 10_000, 15_000] {
+        let commands = env.refund_commands(&terms, &charge, 0, owed).unwrap();
+        assert_eq!(refund_result(&commands, 0), None, "{owed}");
+        // UnionPay looks for a whole refund under another time, and then refuses to refund more than is left.
+        if (name, owed) != ("unionpay", 15_000) {
+            assert_eq!(commands.last(), Some(&Record::LostRefund { number: 0, amount: 5_000 }), "{owed}");
+        }
     }
     assert_eq!(env.tally(&terms), paid_once(15_000, &[5_000]));
-}
-
-pub fn reused_refund_number_of_a_whole_refund_pays_the_rest_once(name: &str) {
-    let env = TestEnv::new(name);
-    let (terms, charge) = with_lost_refunds(&env, &[5_000, 3_000]);
-    let refund = || env.refund(&terms, &charge, 0, 15_000).unwrap();
-    if name == "unionpay" {
-        // UnionPay cannot find a refund without its timestamp, and refuses to refund more than is left.
-        assert_eq!(refund(), None);
-        return;
-    }
-    if name != "sandbox" {
-        // The whole refund stays unfinished while an earlier refund is pending, or the remainder (index 2) is pending
-        // or has failed.
-        env.server.store().refunds[0].state = RefundState::Pending;
-        assert_eq!(refund(), None);
-        env.server.store().refunds[0].state = RefundState::Done;
-        env.server.store().new_refunds = RefundState::Pending;
-        assert_eq!([refund(), refund()], [None; 2]);
-        env.server.store().refunds[2].state = RefundState::Failed;
-        assert_eq!([refund(), refund()], [None; 2]);
-        env.server.store().refunds[2].state = RefundState::Done;
-    }
-    assert_eq!([refund(), refund()], [Some(true); 2]);
-    assert_eq!(env.tally(&terms), paid_once(15_000, &[5_000, 3_000, 7_000]));
 }
 
 pub fn amounts_and_order_numbers_respect_the_providers_limits(name: &str) {

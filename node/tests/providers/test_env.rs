@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use onsale_actors::payment_worker::{self, Providers as _};
 use onsale_domain::Money;
-use onsale_domain::command::{Command, PaymentReference};
+use onsale_domain::command::{Command, PaymentReference, Service};
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::sale::PaymentTask;
 use onsale_engine::forward::HttpForwarder;
@@ -42,6 +42,7 @@ pub struct TestEnv {
 pub enum Record {
     Charge(String, Money),
     Refund { number: u16, is_done: bool },
+    LostRefund { number: u16, amount: i64 },
     Closed,
     Other,
 }
@@ -129,6 +130,10 @@ impl TestEnv {
 
     /// Requests a refund. Returns `None` without a usable response, and otherwise the result of [`refund_result`].
     pub fn refund(&self, terms: &PaymentTerms, charge: &str, number: u16, amount: i64) -> Option<Option<bool>> {
+        self.refund_commands(terms, charge, number, amount).map(|commands| refund_result(&commands, number))
+    }
+
+    pub fn refund_commands(&self, terms: &PaymentTerms, charge: &str, number: u16, amount: i64) -> Option<Vec<Record>> {
         let task = PaymentTask::Refund {
             order: OrderId(terms.id.order),
             provider: self.provider().name,
@@ -138,7 +143,7 @@ impl TestEnv {
             is_part: amount != terms.amount,
             parts: 0,
         };
-        self.run_task(terms, task).map(|commands| refund_result(&commands, number))
+        self.run_task(terms, task)
     }
 
     /// Repeats a refund until it finishes, and asserts that it succeeded.
@@ -210,6 +215,10 @@ fn simplify(commands: Vec<Command<'static>>) -> Vec<Record> {
         }
         Command::RecordRefund { number, is_done, .. } => Record::Refund { number, is_done },
         Command::ClosePayment { .. } => Record::Closed,
+        Command::Service(service) => match &*service {
+            &Service::RecordLostRefund { number, amount, .. } => Record::LostRefund { number, amount },
+            _ => Record::Other,
+        },
         _ => Record::Other,
     });
     records.collect()

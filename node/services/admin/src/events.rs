@@ -2,7 +2,7 @@
 
 mod catalogue;
 pub(crate) mod checklist;
-mod create;
+pub(crate) mod create;
 mod defaults;
 mod describe;
 mod forecast;

@@ -6,6 +6,7 @@ pub mod bank_bookings;
 pub mod bank_statements;
 pub mod bank_transfers;
 pub(crate) mod checkout;
+pub mod comparison;
 mod gift_cards;
 pub mod invoices;
 pub(crate) mod ledger;

@@ -16,6 +16,7 @@ mod moves;
 mod nodes;
 mod organisers;
 mod partners;
+mod payment_comparisons;
 mod payments;
 mod prices;
 mod privacy;
@@ -50,6 +51,9 @@ pub use self::moves::{Moved, Moving};
 pub use self::nodes::{GroupList, GroupView, LogFilter, MemberView, NodeList, NodeView, Sampling};
 pub use self::organisers::{OrganiserActor, OrganiserActorList};
 pub use self::partners::{KeyList, KeyView, LoggedIn, NewKey, PartnerList, PartnerView};
+pub use self::payment_comparisons::{
+    ComparisonReport, PaymentComparison, PaymentComparisons, ProviderFinding, ProviderFindingKind, UnreadAccount,
+};
 pub use self::payments::{Charge, OtherRefund, Payment, Payments, RefusedRefund};
 pub use self::prices::{Earned, Earnings, Prices};
 pub use self::privacy::*;

@@ -3,6 +3,8 @@
 
 mod budget;
 pub mod built_in;
+mod changes;
+pub mod comparison;
 mod config;
 mod failures;
 pub mod page;
@@ -40,6 +42,7 @@ use onsale_payments::signature::VerifyError;
 use onsale_payments::signature::standard::{self, Headers, Key};
 use onsale_payments::units::Units;
 use onsale_payments::{ParsePaymentIdError, PaymentId};
+use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use self::budget::{Budget, Priority};
@@ -271,7 +274,13 @@ pub struct ProviderClient {
 
 impl ProviderClient {
     /// Calls a sandbox provider, within its rate limit and circuit breaker. Returns `None` on any failure.
-    async fn request(&self, provider: &Provider, method: &str, path: String, body: Bytes) -> Option<PaymentStatus> {
+    async fn request<T: DeserializeOwned>(
+        &self,
+        provider: &Provider,
+        method: &str,
+        path: String,
+        body: Bytes,
+    ) -> Option<T> {
         let bearer = format!("Bearer {}", provider.secret);
         let request = ForwardedRequest {
             method: method.to_owned(),
@@ -373,18 +382,24 @@ impl payment_worker::Providers for ProviderClient {
             return None;
         };
         let provider = &*provider;
+        if self.providers.may_repeat_lost_refund(provider, due, details) {
+            let reason = "UnionPay could pay a refund again that a restore has lost. This one follows as soon as its \
+                statement for the day of the restore is compared";
+            return Some(refunds::delay_commands(due, reason));
+        }
         let mut status = match self.call(provider, payment, due, details).await? {
             Reply::Status(status) => status,
             Reply::Refused(reason) => return Some(refunds::stop_commands(due, &reason)),
             // The provider did respond, so other payments need not back off. This task remains due.
             Reply::Blocked(reason) => return Some(refunds::delay_commands(due, &reason)),
         };
+        let mut lost = Vec::new();
         for charge in &mut status.charges {
-            let paid = self.paid_refund(provider, payment, due, details, charge).await;
-            // Only this task's refund can be confirmed here. Every other one has its own task, which knows its amount.
-            refunds::drop_unconfirmed_refunds(charge, |refund| Some(refund.number) == paid);
+            lost.extend(provider.check_due_refund(due, charge));
         }
-        Some(self.providers.commands(provider, &status).ok()?.1)
+        let (_, mut commands) = self.providers.commands(provider, &status).ok()?;
+        commands.extend(lost);
+        Some(commands)
     }
 }
 
@@ -425,7 +440,7 @@ impl ProviderClient {
                 }
             };
         }
-        let status = match due {
+        let status: PaymentStatus = match due {
             // `Ask` polls the payment's status, or closes the payment if its time is over.
             PaymentTask::Ask { is_over, .. } => {
                 let path = format!("{PAYMENTS}/{payment}");

@@ -187,3 +187,48 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
     post(&new, &format!("/v1/events/{queued}/reinstatements"), paid);
     assert_eq!(sold(&new, queued), 1);
 }
+
+#[test]
+fn restore_asks_the_provider_for_the_money_that_the_backup_lacks() {
+    let (store, at_loss) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+    let mut config = backup_config(store.path());
+    config.payment.refund_unmatched_after_s = 1;
+    let mut old = start_with_provider(&mut config);
+    let (event, key) = (open_event(&old), old.api().create_partner("Shop").unwrap().key);
+    old.api().set_prices(event, PRICES).unwrap();
+    let [refunded, disputed, awaited] = [1, 2, 3].map(|seat| start_payment(&old, event, &key, seat));
+    pay(&refunded);
+    pay(&disputed);
+    until("two orders are paid", || (sold(&old, event) == 2).then_some(()));
+    until_backed_up(&config);
+    until("the backup is copied", || {
+        let copy = std::process::Command::new("cp").arg("-rT").args([store.path(), at_loss.path()]).status();
+        copy.unwrap().success().then_some(())
+    });
+
+    // The backup never gets a refund, a chargeback, the payment of a hold, and a whole purchase.
+    let payment = |page: &str| page.split(['=', '&']).nth(1).unwrap().to_owned();
+    let sandbox = |path: &str| format!("http://{}/v1/{path}", config.payment.providers[0].address);
+    let bearer = format!("Bearer {SECRET}");
+    let refunds = || {
+        let reply = ureq::get(sandbox("statement")).header("authorization", &bearer).call();
+        let text = reply.unwrap().body_mut().read_to_string().unwrap();
+        Vec::from_iter(text.lines().filter_map(|row| Some(row.split_once(",refund,")?.1.split(',').next()?.to_owned())))
+    };
+    let order = uuid::Uuid::from_u128(payment(&refunded).parse::<onsale_payments::PaymentId>().unwrap().order);
+    post(&old, &format!("/v1/events/{event}/orders/{order}/cancel"), json!({}));
+    let dispute = ureq::post(sandbox(&format!("payments/{}/dispute", payment(&disputed))));
+    dispute.header("authorization", &bearer).send_json("lost").unwrap();
+    let lost = start_payment(&old, event, &key, 4);
+    pay(&awaited);
+    pay(&lost);
+    until("the provider has refunded", || (refunds().len() == 1).then_some(()));
+    old.kill(0);
+
+    let spare = SpareNode::replacing(&old);
+    spare.restore(path_str(at_loss.path()), None).unwrap();
+    let new = spare.start();
+    until("the lost purchase is refunded", || (refunds() == [payment(&refunded), payment(&lost)]).then_some(()));
+    assert_eq!(sold(&new, event), 1);
+    assert_eq!(get(&new, "/v1/payment-comparisons")["accounts"][0]["differences"], json!([]));
+}

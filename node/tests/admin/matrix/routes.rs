@@ -600,7 +600,8 @@ impl Route {
             (_, "/v1/nodes/{node_id}/sampling") => json!({ "ratio": 1.0 }),
             (_, "/v1/notifications/test") => json!({ "to": "ada@buyer.example" }),
             (_, "/v1/payment-accounts/{account}") => json!({ "organiser": OPERA, "label": "Main" }),
-            (_, "/v1/payment-accounts/{account}/test") => json!({}),
+            (_, "/v1/payment-accounts/{account}/test" | "/v1/payment-accounts/{account}/compare") => json!({}),
+            (_, "/v1/payment-accounts/{account}/dismiss") => json!({ "charge": "ch_1" }),
             (_, "/payment-accounts") => json!({ "accounts": [] }),
             (_, "/v1/mail-server") => Smtp::start().settings(),
             (_, "/v1/mail-server/test") => {

@@ -183,18 +183,20 @@ fn webhook(store: &Store, i: usize, extra: &[(&str, String)]) -> Message {
 }
 
 /// Builds the zipped statement: charges (交易), refunds (退款), and a total for each. The columns are Alipay's ID, the
-/// order number, the kind, the time, the amount, the amount received and the fee.
+/// order number, the kind, the time, the amount, the amount received, the fee and a refund's request number.
 fn bill(store: &Store) -> Vec<u8> {
-    let row = |i: usize, kind: &str, amount: i64| {
+    let row = |i: usize, kind: &str, amount: i64, request: &str| {
         let (id, number) = (id(i), &store.trades[i].key);
         let (time, sum) = (beijing_now(TIME), decimal(amount));
-        let line = format!("{id}\t,{number}\t,{kind},{time},{sum},{sum},0.00\n");
+        let line = format!("{id}\t,{number}\t,{kind},{time},{sum},{sum},0.00,{request}\n");
         (line, amount)
     };
-    let charges = Vec::from_iter(store.paid().map(|(i, trade)| row(i, "交易", trade.amount)));
+    let charges = Vec::from_iter(store.paid().map(|(i, trade)| row(i, "交易", trade.amount, "")));
     let refunds = store.refunds.iter();
-    let refunds = Vec::from_iter(refunds.map(|it| row(it.trade, "退款", -it.amount)));
-    let mut text = "支付宝交易号,商户订单号,业务类型,完成时间,订单金额（元）,商家实收（元）,服务费（元）\n".to_owned();
+    let refunds = Vec::from_iter(refunds.map(|it| row(it.trade, "退款", -it.amount, &it.key)));
+    let mut text =
+        "支付宝交易号,商户订单号,业务类型,完成时间,订单金额（元）,商家实收（元）,服务费（元）,退款批次号/请求号\n"
+            .to_owned();
     for (line, _) in charges.iter().chain(&refunds) {
         text.push_str(line);
     }

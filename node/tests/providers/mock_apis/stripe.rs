@@ -56,6 +56,14 @@ impl MockApi for Stripe {
             }
             _ if request.path().contains(MISSING) || request.text().contains(MISSING) => error(404, "resource_missing"),
             ["GET", "v1", "charges" | "refunds" | "disputes" | "payment_intents"] if request.target.ends_with("?limit=1") => list(Vec::new()),
+            // Every period has all objects.
+            ["GET", "v1", kind @ ("charges" | "refunds" | "disputes")] if fields.contains_key("created[gte]") => {
+                list(match kind {
+                    "charges" => store.paid().map(|(i, _)| charge(store, i)).collect(),
+                    "refunds" => (0..store.refunds.len()).rev().map(|i| refund(store, i)).collect(),
+                    _ => Vec::from_iter(store.quirk.starts_with("dispute").then(|| json!({ "charge": "ch_000000" }))),
+                })
+            }
             ["GET", "v1", "account"] => Reply::json(
                 200,
                 json!({ "object": "account", "id": "acct_mock", "charges_enabled": store.quirk != "not activated" }),
@@ -272,10 +280,12 @@ fn session_in_state(store: &Store, i: usize, state: State) -> Value {
 
 fn charge(store: &Store, i: usize) -> Value {
     let trade = &store.trades[i];
+    let fee =
+        trade.request.split('&').find_map(|it| it.split_once("application_fee_amount%5D=")?.1.parse::<i64>().ok());
     json!({
         "object": "charge", "id": format!("ch_{i:06}"), "status": "succeeded", "captured": true,
         "amount": trade.amount, "amount_captured": trade.amount, "amount_refunded": store.refunded(i),
-        "livemode": store.quirk != "test mode",
+        "livemode": store.quirk != "test mode", "application_fee_amount": fee,
         "currency": trade.currency, "disputed": store.quirk.starts_with("dispute"),
         "metadata": { "order": trade.payment.to_string() },
     })

@@ -24,6 +24,7 @@ use crate::providers::server::{Reply, Request};
 
 const KEY: &str = "0123456789abcdef0123456789abcdef";
 const KEY_ID: &str = "PUB_KEY_ID_01";
+const V2_KEY: &str = "fedcba9876543210fedcba9876543210";
 
 pub struct Wechatpay;
 
@@ -37,6 +38,7 @@ impl MockApi for Wechatpay {
             private_key: write_file(dir, "merchant.pem", MERCHANT.private_pem()),
             serial: "5157F0".into(),
             api_v3_key: Secret(KEY.into()),
+            api_v2_key: Some(Secret(V2_KEY.into())),
             wechatpay_keys: [(KEY_ID.into(), write_file(dir, "wechatpay.pem", PROVIDER.public_pem()))].into(),
         })
     }
@@ -170,6 +172,7 @@ fn id(i: usize) -> String {
 fn trade(store: &Store, i: usize) -> Value {
     let trade = &store.trades[i];
     let state = match trade.state {
+        _ if store.quirk == "new status" => "FROZEN",
         State::Paid if store.refunded(i) > 0 => "REFUND",
         State::Paid => "SUCCESS",
         State::Closed => "CLOSED",
@@ -183,7 +186,11 @@ fn trade(store: &Store, i: usize) -> Value {
 }
 
 fn refund(store: &Store, i: usize) -> Value {
-    json!({ "status": refund_status(store, i), "amount": { "refund": store.refunds[i].amount } })
+    let (refund, trade) = (&store.refunds[i], &store.trades[store.refunds[i].trade]);
+    json!({
+        "status": refund_status(store, i), "amount": { "refund": refund.amount, "total": trade.amount },
+        "out_refund_no": refund.key, "out_trade_no": trade.key, "transaction_id": id(refund.trade),
+    })
 }
 
 fn refund_status(store: &Store, i: usize) -> &'static str {

@@ -168,7 +168,15 @@ email-problem_refunds_failing-remedy = Remove the obstacle at the provider. A re
 
 email-problem_money_unmatched-title = A payment matches no order
 email-problem_money_unmatched-cause = A provider has taken money that bought no tickets, because its amount, currency or order does not match. The events are: { $subjects }.
-email-problem_money_unmatched-remedy = Refund it on the event's Payments page. If the event no longer exists, find the payment with onsale ctl payments list.
+email-problem_money_unmatched-remedy = Onsale refunds it by itself, by default after a day. To refund it now, open the event's Payments page. If the event no longer exists, refund the payment yourself: find it with onsale ctl payments list.
+
+email-problem_provider_differences-title = A payment provider's records differ from Onsale's
+email-problem_provider_differences-cause = The comparison with the providers has found money that Onsale cannot settle by itself. The accounts are: { $subjects }.
+email-problem_provider_differences-remedy = Open Payment accounts in the console. Each difference says what to do. Dismiss it when it is settled.
+
+email-problem_provider_unread-title = A payment account cannot be compared with its provider
+email-problem_provider_unread-cause = Payments, refunds and disputes whose webhooks were lost stay unnoticed at these accounts: { $subjects }.
+email-problem_provider_unread-remedy = Test the account under Payment accounts, and give its key the missing permission. Onsale tries again every hour, and then catches up.
 
 email-problem_email_failing-title = Emails are not being sent
 email-problem_email_failing-cause = Buyers are not getting their tickets by email, because delivery from { $nodes } fails at these mail servers: { $subjects }.

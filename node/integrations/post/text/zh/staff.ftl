@@ -166,7 +166,15 @@ email-problem_refunds_failing-remedy = 请在支付服务商处排除障碍。�
 
 email-problem_money_unmatched-title = 有付款无法匹配订单
 email-problem_money_unmatched-cause = 支付服务商已收款但未出票，因为金额、币种或订单不匹配。相关活动：{ $subjects }。
-email-problem_money_unmatched-remedy = 请在该活动的“收款”页面退款。如活动已不存在，请用 onsale ctl payments list 查找这笔付款。
+email-problem_money_unmatched-remedy = Onsale 会自动退款，默认在一天之后。如需立即退款，请打开该活动的“收款”页面。如活动已不存在，请用 onsale ctl payments list 查找这笔付款并自行退款。
+
+email-problem_provider_differences-title = 支付服务商的记录与 Onsale 不一致
+email-problem_provider_differences-cause = 与支付服务商对账时，发现了 Onsale 无法自动处理的款项。相关账户：{ $subjects }。
+email-problem_provider_differences-remedy = 请在控制台打开“收款账户”。每项差异都注明了处理方法，处理完毕后请将其移除。
+
+email-problem_provider_unread-title = 收款账户无法与支付服务商对账
+email-problem_provider_unread-cause = 以下账户中，Webhook 丢失的付款、退款和争议将无法被发现：{ $subjects }。
+email-problem_provider_unread-remedy = 请在“收款账户”中测试该账户，并为其密钥补上缺少的权限。Onsale 每小时重试一次，成功后会补齐对账。
 
 email-problem_email_failing-title = 邮件无法发出
 email-problem_email_failing-cause = 购票人收不到门票邮件，因为{ $nodes } 无法通过以下邮件服务器发信：{ $subjects }。

@@ -70,6 +70,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         AwaitedMailServer => vec![],
         VerifiedSignOn => vec![],
         DailyQuotas => vec![],
+        ProviderComparison => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],

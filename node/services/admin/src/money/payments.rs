@@ -53,6 +53,9 @@ impl Admin {
         {
             return Ok(());
         }
+        if status.charges.iter().any(|it| it.unknown_status.is_some()) {
+            Box::pin(self.note_unknown_statuses(provider, &status)).await;
+        }
         if status.charges.iter().any(|it| !it.refunds.is_empty())
             && let Ok(id) = status.payment.parse()
         {
@@ -96,16 +99,19 @@ impl Admin {
     }
 
     async fn record_update(&self, event_id: u64, command: Command<'static>) -> Result<(), Problem> {
-        self.require_level(command.kind().about().level)?;
-        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: NO_KEY, hash: 0, command };
-        let mut encoded = Vec::with_capacity(256);
-        record::encode(&request, &mut encoded).map_err(|_| too_long())?;
-        let updates = &self.payment_updates;
-        match updates.execute(SaleId(event_id), encoded.into()).await {
+        match self.send_update(event_id, command).await? {
             // For an unknown payment, a retry would change nothing.
             Outcome::Done { .. } | Outcome::Rejected { rejection: Rejection::UnknownPayment, .. } => Ok(()),
             failed => to_result(event_id, NO_KEY, failed).map(drop),
         }
+    }
+
+    pub(super) async fn send_update(&self, event_id: u64, command: Command<'static>) -> Result<Outcome, Problem> {
+        self.require_level(command.kind().about().level)?;
+        let request = Request { partner: OPERATOR, channel: NO_CHANNEL, key: NO_KEY, hash: 0, command };
+        let mut encoded = Vec::with_capacity(256);
+        record::encode(&request, &mut encoded).map_err(|_| too_long())?;
+        Ok(self.payment_updates.execute(SaleId(event_id), encoded.into()).await)
     }
 
     /// Lists unfinished payments: unmatched money first, then pending refunds, then awaited payments.

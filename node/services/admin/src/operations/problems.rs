@@ -62,6 +62,8 @@ kinds! {
     PAYMENT_WEBHOOKS "payment_webhooks" true,
     REFUNDS_FAILING "refunds_failing" true,
     MONEY_UNMATCHED "money_unmatched" true,
+    PROVIDER_DIFFERENCES "provider_differences" true,
+    PROVIDER_UNREAD "provider_unread" true,
     EMAIL_FAILING "email_failing" true,
     SIGN_IN_OFF "sign_in_off" true,
     BACKUP_BEHIND "backup_behind" true,

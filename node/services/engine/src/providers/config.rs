@@ -8,13 +8,21 @@ use onsale_payments::account::{Account, AccountContext, Secret};
 use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 
-#[derive(Clone, Debug, Default, PartialEq, Serialize, Deserialize)]
+#[derive(Clone, Debug, PartialEq, Serialize, Deserialize)]
 #[serde(deny_unknown_fields, default)]
 pub struct PaymentConfig {
     /// The providers through which buyers can pay. The first is the default.
     pub providers: Vec<ProviderConfig>,
     /// Whether a provider's test money buys real tickets even if a shop's URL is public.
     pub allow_test_payments: bool,
+    /// How long money that matches no order waits for staff, before it is refunded.
+    pub refund_unmatched_after_s: u32,
+}
+
+impl Default for PaymentConfig {
+    fn default() -> PaymentConfig {
+        PaymentConfig { providers: Vec::new(), allow_test_payments: false, refund_unmatched_after_s: 86_400 }
+    }
 }
 
 /// A real provider if `account` is set, and otherwise a sandbox such as `onsale sandbox-pay`.

@@ -5,6 +5,7 @@
 //! rate limit.
 
 use std::sync::{Arc, OnceLock};
+use std::time::Duration;
 
 use onsale_auth::breaker::Breaker;
 use onsale_payments::account::probe::Probe;
@@ -29,6 +30,8 @@ const STEPS_MAX: [usize; 3] = [64, 32, 8];
 const WEBHOOKS_MAX: usize = 32;
 /// Apart from waiting for the budget, a step may take as long as this many requests.
 const REQUESTS_PER_STEP: u32 = 6;
+/// How long the requests of one read for a comparison may wait for the budget.
+const COMPARISON_WAIT_MAX: Duration = Duration::from_secs(6 * 3_600);
 
 pub struct LiveAccount {
     config: ProviderConfig,
@@ -214,13 +217,28 @@ impl LiveAccount {
 
     /// Verifies and parses a webhook. Also returns the HTTP status and body to reply with once it is committed.
     pub async fn parse_webhook(&self, webhook: Message) -> Result<(WebhookEvent, (u16, &'static str)), Failure> {
-        let parse = move |account: &dyn Account| Ok((account.hear(&webhook)?, account.receipt()));
+        let parse = move |account: &dyn Account| Ok((account.hear(&webhook)?, account.receipt(&webhook)));
         self.run(Priority::Buyer, &self.webhooks, &Breaker::default(), parse).await
     }
 
     /// Fetches a day's statement. It blocks, and may take minutes.
     pub fn statement(&self, day: Date) -> Result<Vec<u8>, Failure> {
         self.account().map_err(|it| Failure::Refused(it.into_text()))?.statement(day)
+    }
+
+    /// Runs a long read at the lowest priority. It takes no slot from the polls, and each request has its own timeout.
+    pub(super) async fn read_slowly<T: Send + 'static>(
+        &self,
+        read: impl FnOnce(&dyn Account) -> Result<T, Failure> + Send + 'static,
+    ) -> Result<T, Failure> {
+        let account = self.account().map_err(|it| Failure::Blocked(it.into_text()))?;
+        let deadline = Instant::now() + COMPARISON_WAIT_MAX;
+        // The runtime waits for its blocking threads when the node stops, so this has a thread of its own.
+        let (sender, result) = tokio::sync::oneshot::channel();
+        let work = move || drop(sender.send(run_step(Priority::Poll, deadline, || read(&*account)).0));
+        let thread = std::thread::Builder::new().name("comparison".into()).spawn(work);
+        thread.map_err(|error| Failure::Unknown(format!("cannot start a thread: {error}")))?;
+        result.await.map_err(|_| Failure::Unknown("the operation failed".into()))?
     }
 
     async fn step<T: Send + 'static>(

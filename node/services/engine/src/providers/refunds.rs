@@ -1,6 +1,6 @@
 //! Converts the refunds that a provider reports to commands, and checks each amount against what the sale owes.
 //!
-//! A refund's number is its idempotency key. If a restore loses a refund, the sale reuses its number, and the provider
+//! A refund's number is its idempotency key. If a restore loses a refund and the sale reuses its number, the provider
 //! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
 //! full amount under a new number would refund the same tickets twice.
 //!
@@ -11,11 +11,10 @@ use onsale_domain::after_sale::TEXT_MAX;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeDisposition, ChargeName, Money, OutsideKind, OutsideRefund, Payment};
-use onsale_payments::PaymentId;
+use onsale_domain::{ChargeName, OutsideKind, OutsideRefund, Payment};
 use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
 
-use super::{Provider, ProviderClient, Reply};
+use super::{Provider, Providers};
 
 /// Returns the command that stops a refund which the provider will never make. It is empty for other steps.
 pub(crate) fn stop_commands(task: &PaymentTask, reason: &str) -> Vec<Command<'static>> {
@@ -111,102 +110,51 @@ impl Provider {
             self.units.to_provider(recorded.money.currency(), amount)
         };
         drop_unconfirmed_refunds(charge, |refund| owed(refund.number).is_some_and(|owed| refund.amount >= owed));
+    }
 
-        // `pay_rest` may have completed a full refund under later numbers, which the sale does not know. If one of
-        // those fails, report the failure under the sale's own number, `next_refund_number`.
-        let Some(recorded) = recorded else {
-            return;
+    /// Checks the response to a task. Only its own refund can be confirmed, because every other one has a task that
+    /// knows its amount. Returns the command that records a lost refund, if the provider has paid another amount.
+    pub(super) fn check_due_refund(&self, task: &PaymentTask, charge: &mut Charge) -> Option<Command<'static>> {
+        let due = match task {
+            PaymentTask::Refund { reference, number, money, is_part, .. }
+                if reference.as_bytes() == charge.id.as_bytes() =>
+            {
+                let owed = self.units.to_provider(money.currency(), money.amount);
+                Some((reference, *number, if *is_part { owed } else { Some(charge.amount) }))
+            }
+            PaymentTask::Refund { .. } | PaymentTask::Ask { .. } => None,
         };
-        let was_refunded_whole = recorded.disposition == ChargeDisposition::Refunded
-            && recorded.partial_refunds().is_empty()
-            && recorded.outside_refunds().withdrawn.is_empty();
-        let mut later = charge.refunds.iter().filter(|it| it.number > recorded.next_refund_number);
-        let has_later_failure = later.any(|it| it.state == RefundState::Failed);
-        if was_refunded_whole && has_later_failure && !is_fully_refunded(charge) {
-            charge.refunds.push(Refund {
-                number: recorded.next_refund_number,
-                state: RefundState::Failed,
-                amount: charge.amount,
-            });
-        }
+        let Some((reference, number, owed)) = due else {
+            drop_unconfirmed_refunds(charge, |_| false);
+            return None;
+        };
+        // 0 means that the provider omitted the amount, which the sandbox's protocol allows.
+        let is_lost = |it: &Refund| it.number == number && it.amount != 0 && Some(it.amount) != owed;
+        let Some(lost) = completed(charge).find(|it| is_lost(it)).map(|it| it.amount) else {
+            drop_unconfirmed_refunds(charge, |it| it.number == number);
+            return None;
+        };
+        charge.refunds.retain(|it| it.state != RefundState::Done);
+        let amount = self.units.from_provider(&charge.currency, lost)?;
+        let charge = ChargeName { provider: self.name, reference: reference.clone() };
+        Some(Service::RecordLostRefund { order: task.order(), charge, number, amount }.into())
     }
 }
 
-impl ProviderClient {
-    /// Returns the number of the due refund, if it belongs to this charge and the provider has paid it in full. A full
-    /// refund that fell short is topped up first.
-    pub(super) async fn paid_refund(
-        &self,
-        provider: &Provider,
-        payment: PaymentId,
-        task: &PaymentTask,
-        terms: PaymentLookup,
-        charge: &Charge,
-    ) -> Option<u16> {
-        let PaymentTask::Refund { reference, number, money, is_part, .. } = task else {
-            return None;
-        };
-        // A matching refund number counts only on the charge that the task refers to.
-        let paid = paid_under(charge, *number).filter(|_| reference.as_bytes() == charge.id.as_bytes())?;
-        let owed = if *is_part { provider.units.to_provider(money.currency(), money.amount)? } else { charge.amount };
-        // 0 means that the provider omitted the amount, which the sandbox's protocol allows.
-        if paid == owed || paid == 0 {
-            return Some(*number);
-        }
-        let mut is_covered = paid > owed || is_fully_refunded(charge);
-        if !is_covered && !is_part {
-            let rest = owed.checked_sub(paid)?;
-            let top_up = self.pay_rest(provider, payment, task.clone(), terms, rest);
-            is_covered = top_up.await.is_some();
-        }
-        let advice = if is_covered {
-            "The buyer now has at least what is owed. Run `onsale ctl money reconcile` before this order gets another refund"
-        } else {
-            "The refund stays due. Look up the charge in the provider's console, pay what is missing another way, and run `onsale ctl payments record-refund --force`"
-        };
-        tracing::warn!(
-            provider = provider.name.as_str(), %payment, charge = charge.id, number, owed, paid,
-            "the provider has paid a different amount under this refund's number, probably \
-             for a refund that was lost in a restore or takeover. {advice}"
-        );
-        is_covered.then_some(*number)
-    }
-
-    /// Refunds the rest of a whole charge under the following numbers, some of which may be lost refunds too. Returns
-    /// `None` until all is paid. This is safe to repeat: every attempt sends the same requests, and no provider refunds
-    /// more than it charged.
-    ///
-    /// It must not be used for a partial refund, which could be overpaid, and whose following numbers belong to the
-    /// order's next refunds.
-    async fn pay_rest(
-        &self,
-        provider: &Provider,
-        payment: PaymentId,
-        mut task: PaymentTask,
-        terms: PaymentLookup,
-        mut rest: i64,
-    ) -> Option<()> {
-        while rest > 0 {
-            let PaymentTask::Refund { reference, number, money, is_part, .. } = &mut task else {
-                return None;
-            };
-            let amount = provider.units.from_provider(money.currency(), rest)?;
-            // Turn the task into a partial refund of the remainder, under the next number.
-            (*number, *money, *is_part) = (number.checked_add(1)?, Money { amount, ..*money }, true);
-            let (reference, number) = (reference.clone(), *number);
-            let Reply::Status(status) = self.call(provider, payment, &task, terms).await? else {
-                return None;
-            };
-            let mut charges = status.charges.iter();
-            let charge = charges.find(|it| it.id.as_bytes() == reference.as_bytes())?;
-            rest -= paid_under(charge, number).filter(|paid| *paid > 0)?;
-        }
-        Some(())
+impl Providers {
+    /// Returns whether a refund has to wait for the comparison after a rewind. UnionPay knows a partial refund by its
+    /// number and its time, so it would not recognise a lost one.
+    pub(super) fn may_repeat_lost_refund(&self, provider: &Provider, task: &PaymentTask, terms: PaymentLookup) -> bool {
+        let is_partial = matches!(task, PaymentTask::Refund { money, .. } if money.amount != terms.money.amount);
+        is_partial
+            && provider.live_account().is_some_and(|it| it.kind() == "unionpay")
+            && (self.map().uncompared_rewind_ms(provider.name.as_str()))
+                .is_some_and(|rewound_at_ms| (terms.started_ms..=terms.numbered_ms).contains(&rewound_at_ms))
     }
 }
 
 /// Removes the completed refunds that `is_paid` does not confirm, unless the whole charge has been refunded.
-pub(super) fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
+fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Refund) -> bool) {
     if !is_fully_refunded(charge) {
         charge.refunds.retain(|it| it.state != RefundState::Done || is_paid(it));
     }
@@ -215,11 +163,6 @@ pub(super) fn drop_unconfirmed_refunds(charge: &mut Charge, is_paid: impl Fn(&Re
 fn completed(charge: &Charge) -> impl Iterator<Item = &Refund> {
     let refunds = charge.refunds.iter();
     refunds.filter(|it| it.state == RefundState::Done)
-}
-
-/// Returns the amount of the completed refund with this number.
-fn paid_under(charge: &Charge, number: u16) -> Option<i64> {
-    Some(completed(charge).find(|it| it.number == number)?.amount)
 }
 
 fn is_fully_refunded(charge: &Charge) -> bool {

@@ -7,12 +7,13 @@ use onsale_actors::Sales;
 use onsale_cluster::Cluster;
 use prometheus::{
     Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
-    register_int_gauge_vec_with_registry,
+    register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };
 use tokio::time::{Instant, sleep};
 
 use super::Providers;
 use super::budget::Priority;
+use super::comparison::unread_accounts;
 use super::unsettled::Work;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -47,6 +48,16 @@ pub fn spawn(
         &["work"],
         registry
     )?;
+    let differences = register_int_gauge_with_registry!(
+        "onsale_provider_differences",
+        "Differences between the cluster's records and its payment providers that a person must settle.",
+        registry
+    )?;
+    let unread = register_int_gauge_with_registry!(
+        "onsale_provider_unread_accounts",
+        "Payment accounts whose comparison with their provider keeps failing.",
+        registry
+    )?;
     let failing = Work::NAMES.map(|(work, name)| (work, failing.with_label_values(&[name])));
     let requests = Priority::NAMES.map(|name| requests.with_label_values(&[name]));
     let [accepted, rejected] = ["accepted", "rejected"].map(|name| webhooks.with_label_values(&[name]));
@@ -70,6 +81,9 @@ pub fn spawn(
             for (work, gauge) in &failing {
                 gauge.set(providers.unsettled().causes(*work, now).len() as i64);
             }
+            let map = cluster.map();
+            differences.set(map.comparisons.values().map(|it| it.differences.len() as i64).sum());
+            unread.set(unread_accounts(&providers, &map).count() as i64);
             sleep(INTERVAL).await;
         }
     });

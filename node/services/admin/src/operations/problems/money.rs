@@ -3,6 +3,7 @@
 use std::time::Duration;
 
 use onsale_domain::{Payment, Sale};
+use onsale_engine::providers::comparison::unread_accounts;
 use onsale_engine::providers::unsettled::Work;
 use prometheus::proto::MetricFamily;
 use tokio::time::{Instant, timeout};
@@ -22,18 +23,24 @@ pub(super) struct MoneyProblems {
 }
 
 impl MoneyProblems {
-    pub(super) async fn find(&mut self, admin: &Admin, metrics: &[MetricFamily]) -> [(Kind, Vec<String>); 4] {
+    pub(super) async fn find(&mut self, admin: &Admin, metrics: &[MetricFamily]) -> [(Kind, Vec<String>); 6] {
         if !has_money_to_settle(metrics) {
             *self = MoneyProblems::default();
         } else if self.scanned.is_none_or(|at| at.elapsed() >= SCAN_EVERY) {
             *self = MoneyProblems::scan(admin).await;
         }
         let causes = |work| admin.providers().unsettled().causes(work, Instant::now());
+        let map = admin.map();
+        let differing = map.comparisons.values().filter(|it| !it.differences.is_empty()).map(|it| it.account.clone());
+        let unread = unread_accounts(admin.providers(), &map).map(|(account, cause)| format!("{account} ({cause})"));
+        let (differing, unread) = (Vec::from_iter(differing), Vec::from_iter(unread));
         [
             (Kind::PAYMENTS_UNCONFIRMED, causes(Work::Payment)),
             (Kind::PAYMENT_WEBHOOKS, causes(Work::Webhook)),
             (Kind::REFUNDS_FAILING, [causes(Work::Refund), self.stopped_refunds.clone()].concat()),
             (Kind::MONEY_UNMATCHED, self.unmatched.clone()),
+            (Kind::PROVIDER_DIFFERENCES, differing),
+            (Kind::PROVIDER_UNREAD, unread),
         ]
     }
 

@@ -1,0 +1,260 @@
+//! Records what a provider has and the events lack, and finds what still differs afterwards.
+
+use std::collections::BTreeMap;
+use std::ops::Range;
+
+use futures::future::BoxFuture;
+use futures::{FutureExt as _, StreamExt as _};
+use onsale_actors::codec::answer::Answer as Outcome;
+use onsale_api::operation::Refusal;
+use onsale_domain::command::Command;
+use onsale_domain::ids::{OrderId, SaleId};
+use onsale_domain::payment_records::{ChargeRecord, GetPaymentRecords, PaymentRecord};
+use onsale_domain::{ChargeDisposition, Money};
+use onsale_engine::providers::Provider;
+use onsale_engine::providers::comparison::{Gap, is_unfinished};
+use onsale_payments::PaymentId;
+use onsale_payments::sandbox::{Charge, PaymentStatus};
+use onsale_proto::log::v1::ProviderFindingKind as Kind;
+
+use super::detail;
+use super::state::{self, Findings, finding};
+use crate::Admin;
+use crate::events::create::created_at_ms;
+
+/// The payments of one read, which blocks the event's actor.
+const BATCH: usize = 200;
+/// The charges that are repaired at once.
+const CONCURRENCY: usize = 32;
+
+/// A charge whose record has gaps.
+struct Case<'a> {
+    payment: PaymentId,
+    status: &'a PaymentStatus,
+    charge: &'a Charge,
+    gaps: Vec<Gap>,
+    /// The amount of the refunds for which the event does not know the tickets.
+    unrequested: i64,
+}
+
+impl Admin {
+    /// Repairs the payments of this installation's events. `loss` is the time that a rewind has lost, if some of them
+    /// may have begun in it. An event that is unavailable fails the call, but does not delay the others.
+    pub(super) async fn repair(
+        &self,
+        provider: &Provider,
+        statuses: Vec<PaymentStatus>,
+        loss: Option<Range<u64>>,
+    ) -> Result<Findings, String> {
+        let mut events: BTreeMap<u64, Vec<(PaymentId, PaymentStatus)>> = BTreeMap::new();
+        for status in statuses {
+            if let Ok(payment) = status.payment.parse::<PaymentId>() {
+                events.entry(payment.event).or_default().push((payment, status));
+            }
+        }
+        let (mut found, mut failure) = (Findings::default(), None);
+        for (event, payments) in events {
+            let mut result = Ok(());
+            if !self.has_event(event) {
+                // Any other unknown event is another installation's, which shares the account.
+                if loss.as_ref().is_some_and(|it| it.contains(&created_at_ms(event))) {
+                    result = self.list_as_unmatched(provider, payments, &mut found).await;
+                }
+            } else if self.providers().serves(provider, SaleId(event)) {
+                for batch in payments.chunks(BATCH) {
+                    if result.is_ok() {
+                        result = self.repair_batch(provider, (event, batch), loss.is_some(), &mut found).await;
+                    }
+                }
+            }
+            failure = failure.or(result.err().map(|reason| format!("event {event}: {reason}")));
+        }
+        let Some(failure) = failure else {
+            return Ok(found);
+        };
+        // The retry cannot find again what was repaired now.
+        let store =
+            self.update_comparison(provider.name.as_str(), |it, _| state::replace(it, &Default::default(), &found));
+        store.await.map_err(detail)?;
+        Err(failure)
+    }
+
+    /// Leaves the payments of an event that a rewind may have lost to staff, because nothing proves that it was ours.
+    async fn list_as_unmatched(
+        &self,
+        provider: &Provider,
+        payments: Vec<(PaymentId, PaymentStatus)>,
+        found: &mut Findings,
+    ) -> Result<(), String> {
+        for (payment, status) in payments {
+            let mut charges = status.charges.iter();
+            if let Some(charge) = charges.find(|it| it.amount > 0 && it.remaining_amount() > 0) {
+                let money = Money::new(&charge.currency, charge.amount);
+                found.add_difference(finding(Kind::UnknownOrder, payment, charge, money, self.now_ms()));
+                self.record_status(provider, status).await.map_err(detail)?;
+            }
+        }
+        Ok(())
+    }
+
+    async fn repair_batch(
+        &self,
+        provider: &Provider,
+        (event, batch): (u64, &[(PaymentId, PaymentStatus)]),
+        is_after_loss: bool,
+        found: &mut Findings,
+    ) -> Result<(), String> {
+        let records = self.payment_records(event, Vec::from_iter(batch.iter().map(|it| OrderId(it.0.order)))).await?;
+        let mut cases = Vec::new();
+        for ((payment, status), record) in batch.iter().zip(&records) {
+            for charge in &status.charges {
+                let subject = (*payment, status, charge);
+                cases.extend(self.find_gaps(provider, subject, record.as_ref(), is_after_loss, found));
+            }
+        }
+        if cases.is_empty() {
+            return Ok(());
+        }
+        let mut repairs = Vec::new();
+        for case in &cases {
+            repairs.push(self.apply_repairs(event, case.gaps.iter().flat_map(|it| it.commands.clone()).collect()));
+        }
+        let mut results = futures::stream::iter(repairs).buffer_unordered(CONCURRENCY);
+        let mut result = Ok(());
+        while let Some(next) = results.next().await {
+            result = result.and(next);
+        }
+
+        let records = self.payment_records(event, Vec::from_iter(cases.iter().map(|it| OrderId(it.payment.order))));
+        for (case, record) in cases.iter().zip(records.await?) {
+            self.sort_gaps(provider, case, charge_record(record.as_ref(), provider, case.charge), result.is_ok(), found);
+        }
+        result
+    }
+
+    /// Returns a charge's gaps, if it has any and this account may repair them.
+    fn find_gaps<'a>(
+        &self,
+        provider: &Provider,
+        (payment, status, charge): (PaymentId, &'a PaymentStatus, &'a Charge),
+        record: Option<&PaymentRecord>,
+        is_after_loss: bool,
+        found: &mut Findings,
+    ) -> Option<Case<'a>> {
+        let recorded = charge_record(record, provider, charge);
+        let is_own = match record {
+            // Two accounts can be one merchant, and the other one compares this payment.
+            Some(record) => record.provider == provider.name || recorded.is_some(),
+            None => self.providers().may_collect(provider, SaleId(payment.event)),
+        };
+        if !is_own {
+            return None;
+        }
+        let money = Money::new(&charge.currency, charge.amount);
+        let difference = |kind| finding(kind, payment, charge, money, self.now_ms());
+        // Without a loss, the order is probably that of another installation which was restored from the same backup.
+        if record.is_none() && !is_after_loss {
+            if charge.remaining_amount() > 0 {
+                found.add_difference(difference(Kind::UnknownOrder));
+            }
+            return None;
+        }
+        if charge.unknown_status.is_some() {
+            found.add_difference(difference(Kind::UnknownStatus));
+        }
+        if is_unfinished(charge) {
+            found.add_unfinished(payment, &charge.id);
+        }
+        // A row that cannot be read names no charge.
+        if charge.id.is_empty() {
+            return None;
+        }
+        let Ok(gaps) = self.providers().gaps(provider, (status, charge), recorded) else {
+            found.add_difference(difference(Kind::Charge));
+            return None;
+        };
+        let unrequested = gaps.iter().filter(|it| it.is_unrequested_refund(recorded)).map(|it| it.money.amount).sum();
+        (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps, unrequested })
+    }
+
+    /// Sorts a charge's gaps into repairs and differences. A gap is no difference unless every command was `is_answered`.
+    fn sort_gaps(
+        &self,
+        provider: &Provider,
+        case: &Case<'_>,
+        record: Option<&ChargeRecord>,
+        is_answered: bool,
+        found: &mut Findings,
+    ) {
+        let finding = |kind, money| finding(kind, case.payment, case.charge, money, self.now_ms());
+        let left = self.providers().gaps(provider, (case.status, case.charge), record).unwrap_or_default();
+        let is_left = |gap: &Gap| left.iter().any(|it| (it.kind, it.money) == (gap.kind, gap.money));
+        for gap in &case.gaps {
+            if !is_left(gap) {
+                found.add_repair(finding(gap.kind, gap.money));
+            } else if is_answered {
+                found.add_difference(finding(gap.kind, gap.money));
+            }
+        }
+        if let Some(ChargeRecord { charge, .. }) = record
+            && case.unrequested > 0
+            && left.iter().all(|it| it.kind != Kind::Refund)
+            && charge.disposition == ChargeDisposition::Pays
+            && !charge.is_lost()
+            && charge.refunded() + charge.owed() < charge.money.amount
+        {
+            found.add_difference(finding(
+                Kind::RefundWithoutTickets,
+                Money { amount: case.unrequested, ..charge.money },
+            ));
+        }
+    }
+
+    /// Sends one charge's commands in order. One that the event rejects, or does not know yet, leaves its gap.
+    fn apply_repairs(&self, event: u64, commands: Vec<Command<'static>>) -> BoxFuture<'_, Result<(), String>> {
+        let apply = async move {
+            for command in commands {
+                if self.require_level(command.kind().about().level).is_ok()
+                    && let Outcome::Failed { .. } | Outcome::Unknown =
+                        self.send_update(event, command).await.map_err(detail)?
+                {
+                    return Err("it did not record a change".to_owned());
+                }
+            }
+            Ok(())
+        };
+        apply.boxed()
+    }
+
+    async fn payment_records(&self, event: u64, orders: Vec<OrderId>) -> Result<Vec<Option<PaymentRecord>>, String> {
+        Box::pin(self.event_query(event, GetPaymentRecords { orders })).await.map_err(|refusal| match refusal {
+            Refusal::Problem(problem) => detail(problem),
+            Refusal::Elsewhere { .. } => "its leader has changed".to_owned(),
+        })
+    }
+
+    /// Raises a difference for each status of a webhook that this version does not know.
+    pub(crate) async fn note_unknown_statuses(&self, provider: &Provider, status: &PaymentStatus) {
+        let Some(payment) = status.payment.parse::<PaymentId>().ok().filter(|it| self.has_event(it.event)) else {
+            return;
+        };
+        let mut found = Findings::default();
+        for charge in status.charges.iter().filter(|it| it.unknown_status.is_some()) {
+            let money = Money::new(&charge.currency, charge.amount);
+            found.add_difference(finding(Kind::UnknownStatus, payment, charge, money, self.now_ms()));
+        }
+        // If this fails, the next comparison finds the status again.
+        let add =
+            self.update_comparison(provider.name.as_str(), |it, _| state::replace(it, &Default::default(), &found));
+        let _stored = add.await;
+    }
+}
+
+fn charge_record<'a>(
+    record: Option<&'a PaymentRecord>,
+    provider: &Provider,
+    charge: &Charge,
+) -> Option<&'a ChargeRecord> {
+    let mut charges = record?.charges.iter();
+    charges.find(|it| it.provider == provider.name && it.charge.reference.as_bytes() == charge.id.as_bytes())
+}

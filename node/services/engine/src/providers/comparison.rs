@@ -1,0 +1,169 @@
+//! Compares a provider's view of a charge with a sale's record of it. It does no I/O.
+//!
+//! A *gap* is something that the provider has and the sale lacks. Its commands repair it, and a gap that outlasts them
+//! is a *difference*, which a person must settle.
+
+use onsale_cluster::map::Map;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::OrderId;
+use onsale_domain::payment_records::ChargeRecord;
+use onsale_domain::{ChargeDisposition, ChargeName, Dispute, DisputeStage, Money};
+use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
+use onsale_proto::log::v1::ProviderFindingKind as Kind;
+
+use super::{Provider, Providers, WebhookError};
+
+/// A failure to read an account becomes a problem once its retries span this time.
+const FAILING_MS_MAX: u64 = 3_600_000;
+
+#[derive(Debug)]
+pub struct Gap {
+    pub kind: Kind,
+    pub money: Money,
+    /// Empty if nothing can repair it.
+    pub commands: Vec<Command<'static>>,
+}
+
+impl Gap {
+    /// Returns whether it is a lost refund that exceeds what the sale has requested under its number.
+    pub fn is_unrequested_refund(&self, record: Option<&ChargeRecord>) -> bool {
+        self.commands.iter().any(|command| {
+            matches!(command, Command::Service(service) if matches!(&**service,
+                Service::RecordLostRefund { number, amount, .. }
+                    if record.and_then(|it| it.charge.requested_under(*number)).is_none_or(|it| it.amount < *amount)))
+        })
+    }
+}
+
+impl Providers {
+    /// Returns the gaps of one charge of `status`, in the order in which to repair them.
+    pub fn gaps(
+        &self,
+        provider: &Provider,
+        (status, reported): (&PaymentStatus, &Charge),
+        record: Option<&ChargeRecord>,
+    ) -> Result<Vec<Gap>, WebhookError> {
+        let (mut reported, recorded) = (reported.clone(), record.map(|it| &it.charge));
+        if reported.amount == 0 {
+            // The period has only its refunds, and a charge of unknown amount cannot be recorded.
+            let Some(recorded) = recorded else {
+                let money = Money::new(&reported.currency, 0);
+                return Ok(vec![Gap { kind: Kind::Charge, money, commands: Vec::new() }]);
+            };
+            reported.amount = recorded.money.amount;
+        }
+        let with = |charge| PaymentStatus {
+            payment: status.payment.clone(),
+            is_open: status.is_open,
+            charges: vec![charge],
+            ..PaymentStatus::default()
+        };
+        // Refunds are compared below by their amounts, which these commands would not carry.
+        let refunds = std::mem::take(&mut reported.refunds);
+        let platform_fee = reported.platform_fee;
+        let (_, commands) = self.commands(provider, &with(reported))?;
+        let position = commands.iter().position(|it| matches!(it, Command::RecordCharge { .. }));
+        let (of_charge, later) = commands.split_at(position.map_or(0, |at| at + 1));
+        let Some(Command::RecordCharge { order, charge: name, money, .. }) = of_charge.last() else {
+            return Err(WebhookError::Unreadable);
+        };
+        let gap = |kind, amount, command| Gap { kind, money: Money { amount, ..*money }, commands: vec![command] };
+
+        let mut gaps = Vec::new();
+        if recorded.is_none_or(|it| it.money != *money) {
+            gaps.push(Gap { kind: Kind::Charge, money: *money, commands: of_charge.to_vec() });
+        }
+        let mut refunds = Vec::from_iter(refunds.into_iter().filter_map(|it| {
+            Some(Refund { amount: provider.units.from_provider(money.currency(), it.amount)?, ..it })
+        }));
+        refunds.sort_by_key(|it| it.number);
+        for refund in &refunds {
+            let repair = refund_repair(*order, name, refund, recorded);
+            gaps.extend(repair.map(|(kind, command)| gap(kind, refund.amount, command)));
+        }
+        for command in later {
+            let Command::Service(service) = command else { continue };
+            match &**service {
+                Service::RecordDispute { dispute, .. } if recorded.is_none_or(|it| lacks_dispute(it, dispute)) => {
+                    gaps.push(gap(Kind::Dispute, dispute.amount, command.clone()));
+                }
+                Service::RecordOutsideRefund { refund, .. } => {
+                    let mut known = recorded.into_iter().flat_map(|it| &it.outside_refunds().refunds);
+                    match (known.find(|(_, it)| it.reference == refund.reference), refund.has_failed) {
+                        (None, false) => gaps.push(gap(Kind::Refund, refund.amount, command.clone())),
+                        (Some((_, known)), true) if !known.has_failed => {
+                            gaps.push(gap(Kind::FailedRefund, refund.amount, command.clone()));
+                        }
+                        (None, true) | (Some(_), _) => {}
+                    }
+                }
+                _ => {}
+            }
+        }
+        // The ledger returns a part of the fee for a lost refund only if it has the provider's fee.
+        let has_lost_refund = gaps.iter().any(|it| it.kind == Kind::Refund)
+            || recorded.is_some_and(|it| it.outside_refunds().withdrawn.iter().any(|it| it.is_done));
+        if let Some(amount) = platform_fee
+            && recorded.is_none_or(|it| it.platform_fee() != Some(amount))
+            && (has_lost_refund || record.is_none_or(|it| it.platform_fee != Some(amount)))
+        {
+            let record = Service::RecordPlatformFee { order: *order, charge: (**name).clone(), amount };
+            gaps.push(gap(Kind::PlatformFee, amount, record.into()));
+        }
+        Ok(gaps)
+    }
+}
+
+/// Returns the command that records one of Onsale's own refunds, unless the sale already agrees with the provider.
+fn refund_repair(
+    order: OrderId,
+    name: &ChargeName,
+    &Refund { number, state, amount }: &Refund,
+    recorded: Option<&onsale_domain::Charge>,
+) -> Option<(Kind, Command<'static>)> {
+    let result = |is_done| Command::RecordRefund { order, charge: Box::new(name.clone()), number, is_done };
+    let requested = recorded.and_then(|it| it.requested_under(number));
+    if state == RefundState::Failed {
+        return requested.filter(|it| it.amount > 0).map(|_| (Kind::FailedRefund, result(false)));
+    }
+    if let Some(requested) = requested.filter(|it| it.amount == amount) {
+        return (state == RefundState::Done && !requested.is_done).then(|| (Kind::Refund, result(true)));
+    }
+    // A pending refund counts as made, because its money is set aside. It is no difference while it may still fail.
+    let is_missing = amount > 0
+        && recorded.is_none_or(|it| {
+            let is_settled = state == RefundState::Pending || it.disposition == ChargeDisposition::Refunded;
+            it.can_adopt_refund(number, amount) || !is_settled
+        });
+    is_missing.then(|| (Kind::Refund, Service::RecordLostRefund { order, charge: name.clone(), number, amount }.into()))
+}
+
+fn lacks_dispute(charge: &onsale_domain::Charge, reported: &Dispute) -> bool {
+    let recorded = charge.dispute().map(|it| it.stage);
+    match (recorded, reported.stage) {
+        (None, _) => true,
+        // A dispute's stage only advances.
+        (Some(_), DisputeStage::Open) => false,
+        (Some(DisputeStage::Lost), DisputeStage::Won) => charge.outside_refunds().reinstated == 0,
+        (Some(recorded), reported) => recorded != reported,
+    }
+}
+
+/// Returns whether a charge may still change without appearing in a later period.
+pub fn is_unfinished(charge: &Charge) -> bool {
+    let mut states = charge.refunds.iter().map(|it| it.state).chain(charge.outside.iter().map(|it| it.state));
+    states.any(|it| it == RefundState::Pending) || charge.dispute.is_some_and(|it| it.state == DisputeState::Open)
+}
+
+/// Returns each account that cannot be read, with the cause. One that is switched off may have lost its keys.
+pub fn unread_accounts<'a>(providers: &'a Providers, map: &'a Map) -> impl Iterator<Item = (&'a str, &'a str)> {
+    let failing = map.comparisons.values().filter(move |it| {
+        let is_in_use = || match map.payment_accounts.get(&it.account) {
+            Some(stored) => stored.is_active,
+            None => providers.find(&it.account).is_some(),
+        };
+        let is_overdue = it.next_at_ms.saturating_sub(it.failing_since_ms) >= FAILING_MS_MAX;
+        !it.failure.is_empty() && is_in_use() && (is_overdue || map.uncompared_rewind_ms(&it.account).is_some())
+    });
+    failing.filter(move |_| !map.is_copy()).map(|it| (it.account.as_str(), it.failure.as_str()))
+}
