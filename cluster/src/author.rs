@@ -33,6 +33,11 @@ impl Author {
         Author::new(&Byline { is_outcome_unknown: true, ..Byline::decode(self.record.clone()).unwrap_or_default() })
     }
 
+    /// Returns the encoded `Byline`, without counting it as recorded.
+    pub fn encoded(&self) -> &[u8] {
+        &self.record
+    }
+
     /// Returns whether a proposal carries the audit record, or the request was forwarded to another node.
     pub fn is_recorded(&self) -> bool {
         self.is_recorded.load(Ordering::Acquire)

@@ -261,6 +261,7 @@ impl Running {
         admin.manage_backup(&shipping);
         tokio::spawn(Arc::clone(&admin).run_audit_checkpoints(Arc::clone(&shipping)));
         tokio::spawn(Arc::clone(&admin).report_on_sales());
+        tokio::spawn(Arc::clone(&admin).run_pending_audit_records());
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         admin.start_migration(migration);

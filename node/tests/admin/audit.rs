@@ -256,6 +256,20 @@ fn checkpoint_verifies_after_failover_and_restart_from_snapshots() {
 }
 
 #[test]
+fn call_without_a_log_entry_is_recorded_after_a_crash() {
+    let mut cluster = three_nodes(3);
+    [1, 2].into_iter().for_each(|node| cluster.kill(node));
+    call(&cluster, 0, "PUT", "/v1/nodes/1/log-filter", r#"{"filter": "info"}"#);
+    cluster.kill(0);
+    (0..3).for_each(|node| cluster.restart(node).unwrap());
+    (0..3).for_each(|node| cluster.wait_ready(node, Duration::from_secs(60)).unwrap());
+    until("the call is recorded", || {
+        let page = call(&cluster, 1, "GET", "/v1/audit?route=/log-filter", "");
+        page["records"].as_array()?.iter().any(|it| it["change"]["outcome"] == "unknown").then_some(())
+    });
+}
+
+#[test]
 fn reading_past_the_end_of_the_cluster_log_succeeds_on_every_node() {
     let cluster = three_nodes(3);
     call(&cluster, 0, "POST", "/v1/partners", r#"{"name": "Shop"}"#);

@@ -113,6 +113,7 @@ impl FromRequest for Call {
             let body = call.read_body(payload).await?;
             let call = Call { body, ..call };
             recording::attach_author(&call)?;
+            recording::store_in_advance(&call).await?;
             Ok(call)
         })
     }

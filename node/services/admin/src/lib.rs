@@ -73,6 +73,7 @@ pub use self::money::checkout::Checkout;
 pub use self::money::payment_list;
 pub use self::operations::attention;
 pub use self::operations::audit::RecordedTreeHeads;
+pub use self::operations::audit::pending::PendingRecord;
 pub use self::operations::backup::open_stored_backup;
 pub use self::operations::problems;
 pub use self::order_scope::Subject;
@@ -102,6 +103,8 @@ pub struct Settings {
     /// Whether the node has no TLS, and an address that is not on loopback.
     pub serves_plaintext: bool,
     pub retention_every_s: u32,
+    /// The directory for the audit records of unfinished calls.
+    pub pending_audit_dir: std::path::PathBuf,
     /// Shared with the engine, so that each account has one request budget.
     pub providers: Providers,
     pub destinations: Vec<onsale_post::DestinationConfig>,
@@ -151,6 +154,7 @@ pub struct Admin {
     payment_updates: Batcher,
     /// The Merkle trees over each group's audit log.
     audit_trees: operations::audit::TreesByGroup,
+    pending_records: operations::audit::pending::PendingRecords,
     passwords: Passwords,
     /// New keys are derived from this, so that a retried request gets the same one.
     key_seed: std::sync::OnceLock<[u8; 32]>,
@@ -242,6 +246,7 @@ impl Admin {
             venues: Default::default(),
             catalogue: Default::default(),
             first_link: Default::default(),
+            pending_records: Default::default(),
             previews: Arc::new(Semaphore::new(4)),
             test_messages: Arc::new(Semaphore::new(4)),
             rehearsals: TenantSemaphore::new(events::rehearsal::CONCURRENCY),

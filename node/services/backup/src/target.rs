@@ -51,6 +51,8 @@ pub const DATA_FILES: &[&str] = &[
     SETTINGS_COPY,
     // Forgotten, so current problems are emailed again.
     "problem-emails",
+    // Calls to the history that is replaced.
+    "pending-audit",
     // They describe the old data. Restored data that needs a migration gets its own.
     MIGRATION_COPY,
     MIGRATION_RECORD,

@@ -3,7 +3,7 @@
 //! An authorized request gets an `Author`, which identifies the caller. Any command that the request proposes carries
 //! the author into its log entry (`onsale_cluster::author`). A request that succeeds without proposing anything gets its own
 //! entry before the response is sent. Requests that are rejected before they reach the log leave no record, because
-//! anyone could otherwise fill it.
+//! anyone could otherwise fill it. So that a crash cannot lose such an entry, the node stores it before the work begins.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -13,7 +13,7 @@ use actix_web::dev::ServiceResponse;
 use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpMessage as _, HttpRequest};
-use onsale_admin::Admin;
+use onsale_admin::{Admin, PendingRecord};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_auth::role::Right::*;
@@ -68,6 +68,9 @@ const UNRECORDED_READS: [Right; 10] = [
     ReadKeys,
     ReadNodes,
 ];
+
+/// Permissions whose frequent requests do all their work through the log, and need no record in advance.
+const ONLY_COMMANDS: [Right; 4] = [SellAtCounter, ManageOrders, Refund, CheckTickets];
 
 /// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
 const HASHED: &[&str] = &[
@@ -155,6 +158,22 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
     Ok(())
 }
 
+/// Stores the record of a write before its work begins. A read needs none, because its response waits for its entry.
+pub(super) async fn store_in_advance(call: &Call) -> Result<(), Problem> {
+    let Some((author, recording)) = audit_context(&call.request) else {
+        return Ok(());
+    };
+    let is_needed = match recording {
+        Recording::Quiet => false,
+        Recording::IfPossible => true,
+        Recording::Always => call.is_write() && !ONLY_COMMANDS.contains(&call.policy()?.right),
+    };
+    if is_needed && let Some(pending) = call.app.admin.begin_audited_call(&author).await {
+        call.request.extensions_mut().insert(pending);
+    }
+    Ok(())
+}
+
 /// Returns a path parameter if it is an ID. Any other text may be a secret or identify a buyer.
 fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.param(name), &call.app.admin);
@@ -196,8 +215,10 @@ pub(super) fn author(request: &HttpRequest) -> Option<Arc<Author>> {
 
 /// Records a successful request whose handler did not use `Call::run`, before its response is sent.
 pub(crate) async fn ensure_recorded<B: MessageBody>(response: ServiceResponse<B>) -> ServiceResponse<EitherBody<B>> {
-    if response.status().is_success()
-        && let Some(recorder) = Recorder::for_request(response.request())
+    let recorder = Recorder::for_request(response.request());
+    // The stored record goes before the response does, unless the recorder needs it.
+    drop(response.request().extensions_mut().remove::<Arc<PendingRecord>>());
+    if let Some(recorder) = recorder.filter(|_| response.status().is_success())
         && let Err(problem) = recorder.record_success().await
     {
         return response.error_response(problem).map_into_right_body();
@@ -210,6 +231,7 @@ pub(super) struct Recorder {
     admin: Arc<Admin>,
     runtime: Handle,
     author: Arc<Author>,
+    pending: Option<Arc<PendingRecord>>,
     recording: Recording,
     method: Method,
     path: String,
@@ -224,6 +246,7 @@ impl Recorder {
             admin: Arc::clone(&app.admin),
             runtime: app.runtime.clone(),
             author,
+            pending: request.extensions().get().cloned(),
             recording,
             method: request.method().clone(),
             path: request.match_pattern().unwrap_or_default(),
@@ -262,10 +285,14 @@ impl Recorder {
         self.author.set_recorded();
         let admin = Arc::clone(&self.admin);
         let call = format!("{} {}", self.method, self.path);
+        let pending = self.pending.clone().inspect(|it| it.set_owed(true));
         Some(self.runtime.spawn(author::scope(Some(author), async move {
             let recorded = admin.record_call().await;
+            if let Some(pending) = pending {
+                pending.set_owed(recorded.is_err());
+            }
             let warn =
-                |error: &MapFailure| tracing::warn!(call, why = %error, "the audit record of a request may be missing");
+                |error: &MapFailure| tracing::warn!(call, why = %error, "cannot write the audit record of a request yet");
             recorded.inspect_err(warn).is_ok()
         })))
     }

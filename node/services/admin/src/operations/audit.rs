@@ -7,6 +7,7 @@
 //! cannot answer, the whole request fails.
 
 mod checkpoints;
+pub(crate) mod pending;
 
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
