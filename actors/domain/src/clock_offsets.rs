@@ -9,6 +9,7 @@ use std::sync::Arc;
 use crate::ledger::{Ledger, Posting};
 use crate::order::Order;
 use crate::sale::Sale;
+use crate::ticket::TicketNumber;
 
 /// The leader reports an offset only to this precision, because clocks drift.
 pub const PRECISION_MS: u64 = 60_000;
@@ -81,6 +82,14 @@ impl Sale {
                 own.insert(own.partition_point(|it| it.from_ms < span.from_ms), *span);
             }
         }
+    }
+
+    /// Returns whether a gate that refuses a ticket by log time may judge it by the system clock. A ticket keeps to one
+    /// of the two times, so that it cannot use a day's entry twice.
+    pub fn may_scan_by_system_clock(&self, ticket: TicketNumber) -> bool {
+        let open = self.extensions.clock_offsets.spans.last().filter(|it| it.until_ms.is_none());
+        let last = self.ticket_record(ticket).and_then(|it| it.scans.last());
+        open.zip(last).is_none_or(|(span, scan)| !(span.from_ms..=self.now_ms).contains(&scan.at_ms))
     }
 
     /// Returns an order with its date in place of its log time, to be shown.

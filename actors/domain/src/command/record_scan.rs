@@ -42,16 +42,31 @@ impl Sale {
         }
         check_len(before.len().saturating_add(1), SCANS_MAX)?;
         let ticket = self.valid_ticket(number, generation);
-        let at_ms = if scan.is_offline { scan.at_ms.min(self.now_ms) } else { self.now_ms };
+        // The two times differ while the node's clock awaits confirmation.
+        let dated_ms = self.date_of(self.now_ms);
+        let at_ms = if scan.is_offline {
+            scan.at_ms.min(dated_ms)
+        } else if before.last().is_some_and(|it| it.at_ms > self.now_ms) {
+            dated_ms
+        } else {
+            self.now_ms
+        };
         // A code that was valid when it was scanned counts, or reissuing the ticket would make it unused again.
         let was_valid = ticket == Err(Reason::Revoked) && record.is_some_and(|it| at_ms < it.reissued_ms);
-        let scan = Scan { at_ms, fault: ticket.err().filter(|_| !was_valid), ..scan.clone() };
+        let mut scan = Scan { at_ms, fault: ticket.err().filter(|_| !was_valid), ..scan.clone() };
         let entry_rules = &self.policy().entry;
-        let is_allowed = ticket.is_ok_and(|ticket| {
-            let class = self.ticket_class(&ticket);
-            let rules = self.entry_rules(class.section.unwrap_or(0));
-            entry_rules.accepts(rules, class, before, &scan, self.reserved_doors())
-        });
+        let accepts = |scan: &Scan| {
+            ticket.is_ok_and(|ticket| {
+                let class = self.ticket_class(&ticket);
+                let rules = self.entry_rules(class.section.unwrap_or(0));
+                entry_rules.accepts(rules, class, before, scan, self.reserved_doors())
+            })
+        };
+        let mut is_allowed = accepts(&scan);
+        if !is_allowed && !scan.is_offline && at_ms < dated_ms && self.may_scan_by_system_clock(number) {
+            scan.at_ms = dated_ms;
+            is_allowed = accepts(&scan);
+        }
         if !is_allowed && !scan.is_offline {
             return Err(Rejection::EntryRefused);
         }

@@ -1,9 +1,11 @@
 //! Tests the dates of records that are made while log time is behind the system clock.
 
-use onsale_domain::command::Service::{SetClockOffset, SkipGap};
+use onsale_domain::TicketNumber;
+use onsale_domain::check_in::Scan;
+use onsale_domain::command::Service::{RecordScan, SetClockOffset, SkipGap};
 use onsale_domain::ids::OrderId;
 
-use crate::policy::shop::{DAY_MS, Shop};
+use crate::policy::shop::{DAY_MS, START_MS, Shop};
 
 /// Sells an order a second before, and one a second after, the system clock jumps by a week.
 fn sell_around_a_jump() -> (Shop, [OrderId; 2], u64) {
@@ -53,4 +55,20 @@ fn dates_of_a_wrong_clock_are_taken_back() {
     shop.now_ms += DAY_MS;
     shop.run(SetClockOffset { last_ms, offset_ms: 0 });
     assert_eq!(date(&shop, during), last_ms);
+}
+
+#[test]
+fn daily_pass_admits_once_on_the_day_that_only_the_system_clock_has_reached() {
+    let mut shop = Shop::new("time_zone = 'Europe/Berlin'\nentry = { times_a_day = 1 }");
+    shop.buy(2, "");
+    shop.now_ms = START_MS;
+    let enters = |shop: &mut Shop, place| {
+        shop.now_ms += 1_000;
+        let scan = Scan { id: shop.now_ms, gate: "a".into(), ..Scan::default() };
+        shop.apply(RecordScan { ticket: TicketNumber { order: 0, place }, generation: 0, scan }).is_ok()
+    };
+    assert_eq!([0, 0].map(|place| enters(&mut shop, place)), [true, false]);
+    // The server was off overnight.
+    shop.run(SetClockOffset { last_ms: shop.now_ms, offset_ms: DAY_MS });
+    assert_eq!([0, 0, 1, 1].map(|place| enters(&mut shop, place)), [true, false, true, false]);
 }

@@ -103,7 +103,7 @@ email-problem_node_down-cause = { $nodes } 发往{ $subjects } 的请求失败�
 email-problem_node_down-remedy = 请确认该节点上的 Onsale 正使用原数据目录运行，且防火墙未拦截节点间通信端口。如服务器已无法恢复，请替换该节点。
 
 email-problem_clock_provisional-title = 时间有待确认
-email-problem_clock_provisional-cause = { $nodes } 的时钟跳变了 { $subjects }，或服务器曾停机这么久。按新时间已结束的场次停止销售，但开售时间、票价和入场规则仍以原来的时间为准。
+email-problem_clock_provisional-cause = { $nodes } 的时钟跳变了 { $subjects }，或服务器曾停机这么久。按新时间已结束的场次停止销售，但开售时间和票价仍以原来的时间为准。
 email-problem_clock_provisional-remedy = 如服务器时间有误，请校正并开启时间同步（NTP）。如时间正确，请先导入新的银行对账单，再在控制台确认，或运行 `onsale ctl clock confirm`。
 
 email-problem_transactions_stuck-title = 跨活动的操作停滞

@@ -132,11 +132,18 @@ impl Admin {
             let (claim, passage, venue) = (claim.clone(), passage.clone(), Arc::clone(&venue));
             let names = names.clone();
             let typed = request.number.clone().filter(|_| is_number);
+            let unconfirmed_ms = self.unconfirmed_ms();
             let check = move |sale: &Sale, at_ms| {
                 let scan = Scan::from(&passage);
-                let passage = Passage { at_ms, ..passage };
-                let verdict = check_claim(sale, &claim, &names, &venue.map, &passage);
+                let check_at =
+                    |at_ms| check_claim(sale, &claim, &names, &venue.map, &Passage { at_ms, ..passage.clone() });
+                let mut verdict = check_at(at_ms);
                 let id = verdict.ticket.parse::<TicketId>().ok();
+                if let Some(later_ms) = unconfirmed_ms.filter(|_| !verdict.passes)
+                    && id.is_some_and(|id| sale.may_scan_by_system_clock(id.number))
+                {
+                    verdict = check_at(later_ms);
+                }
                 // A typed number includes check letters, which must match the ticket that was found.
                 let refusal = id
                     .zip(typed)

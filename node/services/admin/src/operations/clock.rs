@@ -16,6 +16,12 @@ impl Admin {
         self.parts.components.wall.confirmed_ms()
     }
 
+    /// Returns the later time by which events date their records, while the time is provisional.
+    pub(crate) fn unconfirmed_ms(&self) -> Option<u64> {
+        let is_dated = || onsale_domain::Feature::ProvisionalDates.is_active_at(self.map().log_level());
+        (!self.parts.components.wall.is_confirmed() && is_dated()).then(|| self.now_ms())
+    }
+
     pub fn clock_state(&self) -> ClockState {
         let clock = self.router().clock();
         clock.map_or(ClockState::Confirmed, |clock| clock.status().state)

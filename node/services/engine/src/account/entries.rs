@@ -77,7 +77,8 @@ pub(super) fn entry(
     Some(FeedEntry {
         id: id(subject, kind, facts),
         kind: kind.into(),
-        at_ms: sale.date_of(at_ms),
+        // A scan may have the time of a device, or of the system clock.
+        at_ms: if kind == Kind::CheckIn { at_ms } else { sale.date_of(at_ms) },
         order: Some(order_message(order, Vec::new(), extras)),
         ..entry
     })
