@@ -37,16 +37,16 @@ pub trait Clock: Send + Sync + 'static {
         None
     }
 
-    /// Returns the last confirmed gap, if `at_ms` lies in the provisional time before it.
+    /// Returns the last confirmed gap, if `at_ms` lies before it.
     fn gap_after(&self, _at_ms: u64) -> Option<Gap> {
         None
     }
 }
 
-/// A step forward that ended a provisional time. All times are Unix milliseconds.
+/// A step forward that ended a provisional time, or a downtime. All times are Unix milliseconds.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Gap {
-    /// The start of the provisional time.
+    /// The start of the provisional time. If there was none, it is after every timestamp before the gap.
     pub since_ms: u64,
     /// The time just before the step; `to_ms` is the time just after it.
     pub from_ms: u64,

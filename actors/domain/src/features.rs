@@ -176,6 +176,7 @@ features! {
     5 ExpiringTexts "Notes, references, receipts and the names of groups are erased when the retention of contacts ends.";
     5 AwaitedMailServer "The first mail server joins the destinations that a policy listed while there was none.";
     5 VerifiedSignOn "A new single sign-on provider must say that it has verified a member's address.";
+    5 TransfersOutlastDowntime "A bank transfer whose grace period ends while the server is down keeps its seats for a day.";
     5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }
 

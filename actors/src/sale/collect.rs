@@ -411,11 +411,14 @@ impl Owner {
 
     pub(super) fn gap(&self) -> Option<Gap> {
         let gap = self.context.clock.gap_after(self.time.last_ms())?;
-        let is_live = matches!(self.state, State::Live { .. });
-        is_live.then_some(gap)
+        let State::Live { sale, .. } = &self.state else {
+            return None;
+        };
+        (self.time.last_ms() > gap.since_ms || sale.keeps_transfers_across(gap.from_ms, gap.to_ms)).then_some(gap)
     }
 
-    /// Proposes `SkipGap` if the sale was used in a provisional time that has since been confirmed.
+    /// Proposes `SkipGap` if the sale was used in a provisional time that has since been confirmed, or has bank
+    /// transfers that the gap would end.
     fn skip_gap(&mut self) {
         if self.term.is_some()
             && self.stalled.is_none()

@@ -1,7 +1,8 @@
 //! `SkipGap`: advances log time across a jump of the wall clock, once that jump has been confirmed.
 //!
 //! From `since_ms` until the confirmation, the sale ignored the jump and ran on provisional time. Holds placed in that
-//! period, and their pending payments, keep the time that they had left. For older holds, the gap counts as elapsed.
+//! period, and their pending payments, keep the time that they had left. For older holds, the gap counts as elapsed,
+//! except that bank transfers wait for the statement which nobody could upload meanwhile.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -9,12 +10,49 @@ use std::sync::Arc;
 use super::service::{SeatsResult, no_seats};
 use crate::bounds::TIME_MAX_MS;
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold::Hold;
-use crate::ids::HoldId;
+use crate::ids::{HoldId, OrderId};
 use crate::orders::{Payment, Payments, Stage, WaitStage};
 use crate::sale::Sale;
 
+/// A shorter gap keeps nobody from uploading a bank statement.
+const DOWNTIME_MIN_MS: u64 = 3_600_000;
+/// The time that staff have for that after the gap.
+const STATEMENT_MS: u64 = 86_400_000;
+
 impl Sale {
+    /// Returns whether skipping a gap would keep the seats of a bank transfer, even in a sale that was idle.
+    pub fn keeps_transfers_across(&self, from_ms: u64, to_ms: u64) -> bool {
+        self.overdue_transfers(from_ms, to_ms).next().is_some()
+    }
+
+    /// Returns the transfers that would lapse in a gap or just after it, each with its new deadline.
+    fn overdue_transfers(&self, from_ms: u64, to_ms: u64) -> impl Iterator<Item = (OrderId, u64)> {
+        let gap_ms = to_ms.saturating_sub(from_ms);
+        let applies = gap_ms >= DOWNTIME_MIN_MS && self.has(Feature::TransfersOutlastDowntime);
+        let open = self.orders.payments().filter(|_| applies).into_iter().flat_map(Payments::open);
+        // The other events of a basket would not wait.
+        let transfers = open.filter(|it| it.transfer().is_some() && it.is_processing() && !it.spans_events());
+        transfers.filter_map(move |payment| {
+            let hold = self.seating.hold(payment.hold).filter(|it| it.deadline_ms > from_ms)?;
+            let until_ms = hold.deadline_ms.saturating_add(gap_ms).min(to_ms.saturating_add(STATEMENT_MS));
+            let until_ms = until_ms.min(self.pay_by_ms(hold));
+            (until_ms > hold.deadline_ms.max(to_ms)).then_some((payment.order, until_ms))
+        })
+    }
+
+    /// The buyer's own deadline stays as it is.
+    fn keep_transfer(&mut self, order: OrderId, until_ms: u64, changes: &mut Vec<Change>) {
+        let Some((hold, partner)) = self.payment(order).map(|it| (it.hold, it.partner)) else {
+            return;
+        };
+        if let Ok(held) = self.seating.check_hold(hold, partner) {
+            self.move_deadline(held, until_ms, changes);
+            self.change_payment(order, |payment| payment.details.get_or_insert_default().keep_until_ms = until_ms);
+        }
+    }
+
     pub(super) fn skip_gap(&mut self, since_ms: u64, to_ms: u64, changes: &mut Vec<Change>) -> SeatsResult {
         let gap_ms = to_ms.min(TIME_MAX_MS).saturating_sub(self.now_ms);
         if gap_ms == 0 {
@@ -23,7 +61,7 @@ impl Sale {
         // A deadline above `TIME_MAX_MS` marks a hold that never expires, so there is nothing to postpone.
         let is_recent = |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
         let payments = self.orders.payments().into_iter().flat_map(Payments::all);
-        let (orders, awaited): (BTreeSet<_>, BTreeSet<HoldId>) = payments
+        let (orders, awaited): (BTreeSet<OrderId>, BTreeSet<HoldId>) = payments
             .filter(|payment| payment.stage == Stage::Awaiting)
             .filter(|payment| self.seating.hold(payment.hold).is_some_and(is_recent))
             .map(|payment| (payment.order, payment.hold))
@@ -34,8 +72,13 @@ impl Sale {
             |hold: &Hold| hold.buyer.0 == 0 && self.seating.is_overlong(hold) && !awaited.contains(&hold.id);
         let holds = self.seating.holds_where(|hold| is_recent(hold) && !is_reservation(hold));
         let holds = Vec::from_iter(holds.iter().map(|hold| (hold.id, hold.partner)));
+        let overdue = self.overdue_transfers(self.now_ms, self.now_ms.saturating_add(gap_ms));
+        let overdue = Vec::from_iter(overdue.filter(|(order, _)| !orders.contains(order)));
 
         self.changing = true;
+        for (order, until_ms) in overdue {
+            self.keep_transfer(order, until_ms, changes);
+        }
         if self.extensions.clock_offsets.current_ms() > 0 {
             Arc::make_mut(&mut self.extensions.clock_offsets).close(self.now_ms, self.now_ms, gap_ms);
         }

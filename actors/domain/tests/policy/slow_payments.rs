@@ -166,10 +166,12 @@ fn transfer_from_provisional_time_keeps_its_days_across_the_gap() {
         shop.run(Service::SkipGap { since_ms, to_ms });
         shop.now_ms = to_ms;
     }
-    assert!(shop.sale.hold(old_hold).is_none());
+    // The older transfer gets a day for its statement.
+    assert_eq!(shop.sale.hold(old_hold).map(|it| it.deadline_ms), Some(to_ms + DAY_MS));
     let left_ms = payment(&shop, order).slow_deadline_ms() - to_ms;
     assert_eq!(left_ms.div_ceil(DAY_MS), 7);
     advance(&mut shop, 6);
+    assert!(shop.sale.hold(old_hold).is_none());
     assert!(shop.sale.hold(hold).is_some());
     receive(&mut shop, order, "line 1", euros(PRICE));
     assert_eq!(tickets_and_refund(&shop, order), (true, 0));

@@ -289,7 +289,7 @@ impl NodeClock {
         let since_ms = since_ms.into_iter().chain(inner.provisional_since_ms).min();
         // An event's time can be a little ahead of a clock that was resumed from its checkpoint.
         let near_ms = from_ms.saturating_add(TOLERANCE_MS);
-        inner.gap = since_ms.filter(|_| to_ms > near_ms).map(|since_ms| Gap { since_ms, from_ms, to_ms });
+        inner.gap = (to_ms > near_ms).then(|| Gap { since_ms: since_ms.unwrap_or(near_ms), from_ms, to_ms });
         self.gap_from_ms.store(inner.gap.map_or(0, |_| near_ms), Ordering::SeqCst);
         if self.is_set() {
             let (from, to) = (time_text(from_ms), time_text(to_ms));
@@ -423,7 +423,7 @@ impl Clock for NodeClock {
         if at_ms >= self.gap_from_ms.load(Ordering::SeqCst) {
             return None;
         }
-        self.lock().gap.filter(|gap| at_ms > gap.since_ms)
+        self.lock().gap
     }
 }
 

@@ -58,7 +58,7 @@ impl Sale {
     }
 
     /// Returns the time by which the money for all tickets of a hold must have arrived.
-    fn pay_by_ms(&self, hold: &Hold) -> u64 {
+    pub(crate) fn pay_by_ms(&self, hold: &Hold) -> u64 {
         let runs = hold.seats.as_slice().iter();
         // A hold's lifetime must fit in 32 bits.
         runs.map(|run| self.latest_wait_ms(self.section_starts_ms(run.section), self.now_ms))

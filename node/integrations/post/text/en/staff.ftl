@@ -106,7 +106,7 @@ email-problem_node_down-remedy = Check that Onsale is running there with its own
 
 email-problem_clock_provisional-title = The time needs to be confirmed
 email-problem_clock_provisional-cause = The clock on { $nodes } has jumped by { $subjects }, or the server was off for that long. What is over by the new time is not sold, but on-sale times and prices still follow the old time.
-email-problem_clock_provisional-remedy = If the server's time is wrong, correct it and turn on time synchronisation (NTP). If it is right, import any new bank statement, and then confirm the time in the console or with `onsale ctl clock confirm`.
+email-problem_clock_provisional-remedy = If the server's time is wrong, correct it and turn on time synchronisation (NTP). If it is right, confirm it in the console or with `onsale ctl clock confirm`.
 
 email-problem_transactions_stuck-title = Work between events is stuck
 email-problem_transactions_stuck-cause = An exchange, season ticket, import or shared change on { $nodes } has been waiting for over five minutes. Its seats stay reserved until it ends.

@@ -104,7 +104,7 @@ email-problem_node_down-remedy = 请确认该节点上的 Onsale 正使用原数
 
 email-problem_clock_provisional-title = 时间有待确认
 email-problem_clock_provisional-cause = { $nodes } 的时钟跳变了 { $subjects }，或服务器曾停机这么久。按新时间已结束的场次停止销售，但开售时间和票价仍以原来的时间为准。
-email-problem_clock_provisional-remedy = 如服务器时间有误，请校正并开启时间同步（NTP）。如时间正确，请先导入新的银行对账单，再在控制台确认，或运行 `onsale ctl clock confirm`。
+email-problem_clock_provisional-remedy = 如服务器时间有误，请校正并开启时间同步（NTP）。如时间正确，请在控制台确认，或运行 `onsale ctl clock confirm`。
 
 email-problem_transactions_stuck-title = 跨活动的操作停滞
 email-problem_transactions_stuck-cause = { $nodes } 上的换票、套票、导入或共享设置的更改已等待超过五分钟。在其结束之前，相关座位保持预留。

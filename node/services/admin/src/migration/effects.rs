@@ -69,6 +69,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         ExpiringTexts => when(|sale, _| sale.text_terms().next().is_some()),
         AwaitedMailServer => vec![],
         VerifiedSignOn => vec![],
+        TransfersOutlastDowntime => vec![],
         DailyQuotas => vec![],
         ProviderComparison => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],

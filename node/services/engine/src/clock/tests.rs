@@ -99,9 +99,8 @@ async fn long_downtime_is_confirmed_by_a_second_source() {
             _ => node.readings.others_ms = vec![node.at(gap)],
         }
         assert_eq!(node.run(0, &[gap]).await, (Confirmed, gap), "{source}");
-        // The gap applies only to timestamps from the provisional period.
-        let ends = [START_MS, START_MS + 1, node.at(DAY)].map(|ms| node.clock.gap_after(ms).map(|it| it.to_ms));
-        assert_eq!(ends, [None, Some(node.at(gap)), None]);
+        let spans = [START_MS, node.at(DAY)].map(|ms| node.clock.gap_after(ms).map(|it| (it.since_ms, it.to_ms)));
+        assert_eq!(spans, [Some((START_MS, node.at(gap))), None]);
     }
 }
 

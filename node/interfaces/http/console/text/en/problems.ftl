@@ -1,7 +1,7 @@
 console-problems = Problems
 console-problems-clock-check = Check the time of node { $node }
 console-problems-clock-confirm = Confirm the time
-console-problems-clock-hint = Confirm only if the server's date and time are right, and import any new bank statement first. Sales that are due then open or close, overdue transfers lose their seats, and expired personal data is erased. This cannot be undone.
+console-problems-clock-hint = Confirm only if the server's date and time are right. Sales that are due then open or close, overdue transfers get one more day for their bank statement, and expired personal data is erased. This cannot be undone.
 console-problems-clock-own = This device's time
 console-problems-clock-server = The server's time
 console-problems-emails-failing = The last email about a problem failed ({ $error }). Check the mail server and the recipients: { $to }.

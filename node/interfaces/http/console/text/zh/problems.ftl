@@ -1,7 +1,7 @@
 console-problems = 系统问题
 console-problems-clock-check = 核对节点 { $node } 的时间
 console-problems-clock-confirm = 确认时间
-console-problems-clock-hint = 请仅在服务器的日期和时间正确时确认，并先导入新的银行对账单。确认后，到期的活动将开售或停售，逾期转账的座位将被释放，过期的个人数据将被清除，且无法撤销。
+console-problems-clock-hint = 请仅在服务器的日期和时间正确时确认。确认后，到期的活动将开售或停售，逾期转账的座位将再保留一天以便导入银行对账单，过期的个人数据将被清除，且无法撤销。
 console-problems-clock-own = 本设备时间
 console-problems-clock-server = 服务器时间
 console-problems-emails-failing = 上一封问题通知邮件发送失败（{ $error }）。请检查邮件服务器和收件人：{ $to }。
