@@ -12,6 +12,7 @@ mod allocator;
 pub mod backup_keys;
 pub mod commands;
 pub mod config;
+mod core_dumps;
 mod https;
 mod joining;
 pub mod services;

@@ -66,6 +66,7 @@ const FEED_MAX: usize = 4096;
 
 /// Runs a node until a signal arrives, the partner API fails, or the cluster refuses to let the node join.
 pub(crate) async fn run(config: Config, logs: Logs) -> anyhow::Result<()> {
+    crate::core_dumps::forbid();
     let mut signals = Signals::listen().context("cannot listen for signals")?;
     let running = tokio::select! {
         running = Running::start(config, logs) => running?,

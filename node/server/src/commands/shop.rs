@@ -135,6 +135,7 @@ async fn serve(args: &Args, address: &str, mut settings: onsale_shop::Config) ->
     }
     check_api_key(args, &settings).await?;
     shop::limit_connections(&mut settings);
+    crate::core_dumps::forbid();
     let is_public_url = !settings.public_url.is_empty();
     shop::print_url(&mut settings, "http", address);
     shop::email_links::keep_announcing(&settings, is_public_url)?;
