@@ -3,15 +3,18 @@
 //! Carrying one out needs parsers, time zones and the directory, which apply does not have. So the updates wait here,
 //! and the leader works through them in order, ending each with `FinishSeriesUpdate`.
 
-use std::collections::{BTreeMap, VecDeque};
+use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
+use crate::Feature;
 use crate::ids::SaleId;
 use crate::organiser::series::{Edit, SeriesDetails};
 use crate::protocol::Message;
 use crate::sale::Sale;
 
 const UPDATES_MAX: usize = 1_024;
+/// A loss of data takes only the last moments, so a date remembers few edits.
+const RECEIVED_MAX: usize = 4;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct SeriesInbox {
@@ -28,6 +31,15 @@ pub struct Inherited {
     pub details: Arc<SeriesDetails>,
     /// The version of the last edit received.
     pub edit_version: u64,
+    /// The latest edits that other dates carry out too, oldest first.
+    pub received: Vec<ReceivedEdit>,
+}
+
+/// An edit as a date remembers it, in case the organiser loses it before it has reached all `selected` dates.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ReceivedEdit {
+    pub edit: Edit,
+    pub selected: Arc<BTreeSet<SaleId>>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -40,7 +52,8 @@ pub struct SeriesUpdate {
 }
 
 stored!(SeriesInbox: inherited updates finished);
-stored!(Inherited: details edit_version);
+stored!(Inherited: details [850 bounded: 1 received] edit_version);
+stored!(ReceivedEdit: edit selected);
 stored!(SeriesUpdate: organiser details since edit);
 
 impl SeriesInbox {
@@ -49,6 +62,7 @@ impl SeriesInbox {
         let mut inherited = self.inherited.clone();
         for it in inherited.values_mut() {
             it.details = Arc::default();
+            it.received.clear();
         }
         SeriesInbox { inherited, ..SeriesInbox::default() }
     }
@@ -88,7 +102,9 @@ impl Sale {
         details: Arc<SeriesDetails>,
         mut edit: Option<Edit>,
         is_restated: bool,
+        selected: Arc<BTreeSet<SaleId>>,
     ) {
+        let is_shared = selected.len() > 1 && self.has(Feature::RestatedEdits);
         let inbox = self.series_inbox_mut();
         let inherited = inbox.inherited.entry(organiser).or_default();
         let (since, is_full) = (inherited.details.version, inbox.updates.len() >= UPDATES_MAX);
@@ -98,6 +114,10 @@ impl Sale {
                 inherited.details = details;
             }
             inherited.edit_version = edit.as_ref().map_or(inherited.edit_version, |it| it.version);
+            if let Some(edit) = edit.clone().filter(|_| is_shared) {
+                inherited.received.push(ReceivedEdit { edit, selected });
+                inherited.received.drain(..inherited.received.len().saturating_sub(RECEIVED_MAX));
+            }
             let details = Arc::clone(&inherited.details);
             inbox.updates.push_back(SeriesUpdate { organiser, details, since, edit });
         }
@@ -110,10 +130,13 @@ impl Sale {
         }
     }
 
-    /// Offers the inherited details again to the organiser and to the directory, which may have lost them.
+    /// Offers the latest edits and the inherited details again to those that may have lost them.
     pub(crate) fn restate_inherited_details(&mut self) {
         let inbox = Arc::clone(&self.extensions.series);
-        for (&organiser, Inherited { details, .. }) in &inbox.inherited {
+        for (&organiser, Inherited { details, received, .. }) in &inbox.inherited {
+            for received in received.iter().cloned() {
+                self.send(organiser, Message::RestatedEdit { details: Arc::clone(details), received });
+            }
             let (details, since) = (Arc::clone(details), details.version);
             if since == 0 {
                 continue;

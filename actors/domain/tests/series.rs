@@ -23,7 +23,9 @@ fn organiser() -> SaleId {
 
 fn empty(id: SaleId) -> Sale {
     if id.is_organiser() {
-        return Sale::named_organiser("Opera", 1).unwrap();
+        let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
+        organiser.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+        return organiser;
     }
     Sale::new(&Venue::default(), SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).unwrap()
 }
@@ -140,6 +142,19 @@ fn lost_details_come_back_from_any_date() {
     actors.0.insert(organiser(), empty(organiser()));
     assert_eq!(actors.resolve(1), []);
     assert_eq!(read(&actors), Some(before));
+}
+
+#[test]
+fn edit_that_only_one_date_has_kept_reaches_the_others() {
+    let mut actors = Actors::new();
+    actors.rename(7, "Twelth");
+    actors.settle();
+    let earlier = [organiser(), DATES[1]].map(|id| (id, actors.0[&id].clone()));
+    actors.rename(8, "Twelfth");
+    actors.settle();
+    actors.0.extend(earlier);
+    assert_eq!(actors.resolve(1), [(2, 8)]);
+    assert_eq!(actors.resolve(2), []);
 }
 
 #[test]

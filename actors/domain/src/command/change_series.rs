@@ -4,14 +4,14 @@ use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::ids::SaleId;
-use crate::organiser::series::{Edit, EditRecord, Series, SeriesChange, SeriesDetails};
+use crate::organiser::series::{EDITS_MAX, Edit, EditRecord, Series, SeriesChange, SeriesDetails};
 use crate::protocol::DIRECTORY;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::series_inbox::ReceivedEdit;
 use crate::stored::Stored as _;
 
-/// Limits on the edits that an organiser remembers. An older one still reaches its dates.
-const EDITS_MAX: usize = 64;
+/// How long an organiser remembers an edit.
 const EDIT_AGE_MS_MAX: u64 = 86_400_000;
 /// The size of all messages of one change.
 const SENT_BYTES_MAX: usize = 256 << 20;
@@ -57,9 +57,10 @@ impl Sale {
             });
             table.edits.drain(..table.edits.len().saturating_sub(EDITS_MAX));
         }
+        let sent = ReceivedEdit { edit, selected: Arc::new(change.selected.clone()) };
         for date in &new.dates {
             let sent_version = if old.dates.contains(date) { old.details.version } else { 0 };
-            let edit = change.selected.contains(date).then(|| edit.clone());
+            let edit = change.selected.contains(date).then_some(&sent);
             if edit.is_some() || new.details.version > sent_version {
                 self.send_series_update(*date, &new.details, edit, false);
             }

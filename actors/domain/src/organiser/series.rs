@@ -9,14 +9,20 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::sync::Arc;
 
 use super::{Organiser, Query};
+use crate::Feature;
 use crate::after_sale::hash_key;
 use crate::ids::SaleId;
 use crate::protocol::Message;
 use crate::sale::Sale;
+use crate::series_inbox::ReceivedEdit;
 use crate::stored::Stored as _;
 
 /// How many replaced values a series remembers.
 const REPLACED_MAX: usize = 256;
+/// How many edits an organiser remembers. An older one still reaches its dates.
+pub(crate) const EDITS_MAX: usize = 64;
+/// An edit names all of its dates to each of them, so the size of its messages grows with the square of their number.
+const RESTATED_DATES_MAX: usize = 2_048;
 
 /// Details by name. A missing one is empty.
 pub type Values = BTreeMap<String, String>;
@@ -180,6 +186,36 @@ impl Sale {
         }
     }
 
+    /// Takes an edit back that this organiser had lost, and sends it to its dates. Those that have it skip it.
+    pub(crate) fn receive_restated_edit(&mut self, details: Arc<SeriesDetails>, received: ReceivedEdit) {
+        let (ReceivedEdit { edit, selected }, id) = (&received, details.series);
+        let Some(table) = self.series_mut() else {
+            return;
+        };
+        // An edit before the oldest one was forgotten, not lost.
+        let place = table.edits.partition_point(|it| it.edit.version < edit.version);
+        if (place == 0 && !table.edits.is_empty()) || table.edits.iter().any(|it| it.edit.id == edit.id) {
+            return;
+        }
+        let reports = selected.iter().map(|date| (*date, None)).collect();
+        table.edits.insert(place, EditRecord { series: id, edit: edit.clone(), reports });
+        table.edits.drain(..table.edits.len().saturating_sub(EDITS_MAX));
+        let series = table.all.entry(id).or_default();
+        series.dates.extend(selected.iter());
+        let mut outdated = BTreeSet::new();
+        if details.version > series.details.version || series.details.series != id {
+            series.details = details;
+            outdated.extend(series.dates.difference(selected).copied());
+        }
+        let details = Arc::clone(&series.details);
+        for date in selected.iter() {
+            self.send_series_update(*date, &details, Some(&received), true);
+        }
+        for date in outdated {
+            self.send_series_update(date, &details, None, true);
+        }
+    }
+
     /// Repeats the latest edits, and the details of each series that has ever changed.
     pub(crate) fn restate_series(&mut self) {
         let Some(table) = self.organiser().map(|it| Arc::clone(&it.series)) else {
@@ -189,8 +225,10 @@ impl Sale {
             let Some(series) = table.all.get(series) else {
                 continue;
             };
-            for date in reports.keys().filter(|date| series.dates.contains(date)) {
-                self.send_series_update(*date, &series.details, Some(edit.clone()), true);
+            let dates = reports.keys().copied().filter(|date| series.dates.contains(date));
+            let sent = ReceivedEdit { edit: edit.clone(), selected: Arc::new(dates.collect()) };
+            for date in sent.selected.iter() {
+                self.send_series_update(*date, &series.details, Some(&sent), true);
             }
         }
         for series in table.all.values().filter(|it| it.details.version > 0) {
@@ -218,10 +256,12 @@ impl Sale {
         &mut self,
         date: SaleId,
         details: &Arc<SeriesDetails>,
-        edit: Option<Edit>,
+        sent: Option<&ReceivedEdit>,
         is_restated: bool,
     ) {
-        let details = Arc::clone(details);
-        self.send(date, Message::SeriesUpdate { details, edit, is_restated });
+        let (details, edit) = (Arc::clone(details), sent.map(|it| it.edit.clone()));
+        let shared = sent.filter(|it| it.selected.len() <= RESTATED_DATES_MAX && self.has(Feature::RestatedEdits));
+        let selected = shared.map(|it| Arc::clone(&it.selected)).unwrap_or_default();
+        self.send(date, Message::SeriesUpdate { details, edit, is_restated, selected });
     }
 }

@@ -16,6 +16,13 @@ pub enum Message {
         edit: Option<Edit>,
         /// The date may have received the edit before.
         is_restated: bool,
+        /// All dates that carry out the edit, so that any of them can restate it.
+        selected: std::sync::Arc<std::collections::BTreeSet<SaleId>>,
+    },
+    /// From a date to its organiser, after a loss of data.
+    RestatedEdit {
+        details: std::sync::Arc<SeriesDetails>,
+        received: crate::series_inbox::ReceivedEdit,
     },
     /// From a date to its organiser: the outcome of an edit.
     SeriesReport {
@@ -144,9 +151,10 @@ pub enum Message {
 
 stored!(Message:
     1 Transaction { id update },
-    20 SeriesUpdate { details edit is_restated },
+    20 SeriesUpdate { details edit is_restated [1 selected] },
     21 SeriesReport { id report },
     22 InheritedDetails { details },
+    24 RestatedEdit { details received },
     23 DirectoryEntry { entry test_mode },
     10 SeasonShares { shares },
     120 SeasonKey { key events },
@@ -177,9 +185,10 @@ impl Sale {
     /// Applies a message from the actor `from` to this one, `to`. A receiver cannot refuse, but it can reply.
     pub(crate) fn receive(&mut self, from: SaleId, to: SaleId, message: Message, changes: &mut Vec<Change>) {
         match message {
-            Message::SeriesUpdate { details, edit, is_restated } => {
-                self.receive_series_update(from, details, edit, is_restated)
+            Message::SeriesUpdate { details, edit, is_restated, selected } => {
+                self.receive_series_update(from, details, edit, is_restated, selected)
             }
+            Message::RestatedEdit { details, received } => self.receive_restated_edit(details, received),
             Message::SeriesReport { id, report } => self.receive_series_report(from, id, report),
             Message::InheritedDetails { details } => self.receive_inherited_details(from, details),
             Message::ShareRefundDue { id, due } => self.receive_refund_due(id, due),

@@ -71,7 +71,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         VerifiedSignOn => vec![],
         TransfersOutlastDowntime => vec![],
         DailyQuotas => vec![],
-        ProviderComparison => vec![],
+        ProviderComparison | RestatedEdits => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],
