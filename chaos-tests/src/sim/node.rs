@@ -10,6 +10,7 @@ use onsale_cluster::components::Components;
 use onsale_cluster::seeded::SeededScope;
 use onsale_engine::hold_outcomes::follow;
 use onsale_engine::organisers::Organisers;
+use onsale_proto::log::v1::{Recovery, RecoveryStep};
 use onsale_server::services::{Engine, Settings};
 use prometheus::Registry;
 use tokio::sync::mpsc;
@@ -84,6 +85,7 @@ impl NodeProcess {
                     organisers: Organisers::new(Arc::clone(&engine.router), engine.gateway.clone()),
                     mover: Arc::clone(&engine.mover),
                 };
+                tokio::spawn(end_recoveries(engine.cluster.clone()));
                 if has_gates {
                     tokio::spawn(gate::listen(net(), handle.clone()));
                 }
@@ -100,6 +102,22 @@ impl NodeProcess {
             }
         }
         std::future::pending().await
+    }
+}
+
+/// Reopens sales after a forced takeover. A simulated node has no backup to compare itself with.
+async fn end_recoveries(cluster: Cluster) {
+    let mut versions = cluster.map_version();
+    loop {
+        let recovery = cluster.map().recovery.clone().filter(|it| it.step() != RecoveryStep::Done);
+        if let Some(recovery) = recovery {
+            let done = Recovery { step: RecoveryStep::Done.into(), ..Recovery::clone(&recovery) };
+            // After a failure, the record is still unfinished in the next round.
+            let _failed = cluster.put_recovery(done).await;
+            tokio::time::sleep(std::time::Duration::from_millis(100)).await;
+        } else if versions.changed().await.is_err() {
+            return;
+        }
     }
 }
 

@@ -30,6 +30,11 @@ impl Map {
             if last.step() != RecoveryStep::Done {
                 next.complete_until_ms = next.complete_until_ms.min(last.complete_until_ms);
             }
+            if last.step() == RecoveryStep::Reinstating {
+                let text = "an earlier takeover had not been compared with its backup. Orders that only that backup \
+                    has are missing: reinstate them from a copy of it";
+                add_recovery_notes(&mut next, [RecoveryNote { sale_id: 0, text: text.into(), needs_action: true }]);
+            }
             if !last.is_acknowledged {
                 add_recovery_notes(&mut next, last.notes.iter().filter(|it| it.needs_action).cloned());
             }

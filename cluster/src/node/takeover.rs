@@ -9,6 +9,7 @@
 //! node and its incarnation ID. The map stores the fence of the last finished takeover.
 
 mod endangered_sales;
+mod progress;
 mod recovery;
 mod renewals;
 mod survey;
@@ -19,7 +20,7 @@ use futures::future::join_all;
 use onsale_proto::cluster::v1 as pb;
 use onsale_proto::cluster::v1::take_over_request::Step;
 use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SwitchSite};
+use onsale_proto::log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SurvivingLog, SwitchSite};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{AdminFailure, Cluster, Node};
@@ -35,6 +36,8 @@ pub use survey::{BestCopy, SiteProgress};
 const PLANNED_LAG_MAX_MS: u64 = 10_000;
 /// The gap between the terms of two forced takeovers, which is far more than elections use up in the meantime.
 const TERM_STEP: Term = 1_000;
+/// More entries than a group commits between two attempts at a takeover, while its sales are closed.
+const ATTEMPT_ENTRIES_MAX: u64 = 10_000;
 /// How long a forced takeover waits for new leaders, in multiples of `leader_timeout`.
 const LEADER_WAITS: u32 = 8;
 
@@ -102,13 +105,6 @@ impl Cluster {
         let inner = &self.inner;
         let takeover = inner.components.enter(inner.force_takeover(site, loss, without));
         takeover.await.map_err(AdminFailure::Refused)
-    }
-
-    /// Returns whether sales and doors must wait, because the cluster may lack a part of its history.
-    pub fn is_recovering(&self) -> bool {
-        let map = self.map();
-        map.is_recovering()
-            || (map.log_level() >= level::RECOVERIES && self.inner.fence.pending_fencing(&map).is_some())
     }
 
     /// Removes the lost nodes from the map, and places the groups on the surviving ones.
@@ -284,19 +280,29 @@ impl Node {
             groups: groups.collect(),
             node_ids: nodes,
             fencing: forced.map(|it| it.fencing.to_proto()),
-            recovery: forced.filter(|_| map.log_level() >= level::RECOVERIES).map(|it| self.recovery_of(it).into()),
+            recovery: forced
+                .filter(|_| map.log_level() >= level::RECOVERIES)
+                .map(|it| self.recovery_of(map, it).into()),
         })
     }
 
-    fn recovery_of(&self, takeover: &ForcedTakeover) -> Recovery {
+    fn recovery_of(&self, map: &Map, takeover: &ForcedTakeover) -> Recovery {
         let (survey, now_ms) = (&takeover.survey, self.confirmed_now_ms());
         let kind = if survey.site.is_empty() { RecoveryKind::LostMajority } else { RecoveryKind::Takeover };
+        let logs = survey.copies.iter().map(|(group, copy)| {
+            let is_new = |term| term >= map.fencing.term + TERM_STEP;
+            let (term, index) = copy.committed;
+            let shared_index = if is_new(term) { index.saturating_sub(ATTEMPT_ENTRIES_MAX) } else { index };
+            let (last_term, last_index) =
+                if is_new(copy.last_term) { (0, 0) } else { (copy.last_term, copy.last_index) };
+            SurvivingLog { group_id: *group, shared_index, last_term, last_index, is_checked: false }
+        });
         Recovery {
             kind: kind.into(),
             started_at_ms: now_ms,
             complete_until_ms: survey.copies.values().map(|it| it.complete_until_ms).min().unwrap_or(0),
             step: RecoveryStep::Reinstating.into(),
-            step_started_at_ms: now_ms,
+            surviving_logs: logs.collect(),
             ..Recovery::default()
         }
     }

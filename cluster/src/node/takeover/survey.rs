@@ -38,6 +38,9 @@ pub struct BestCopy {
     pub last_index: u64,
     /// The copy has everything that was committed before this Unix time. 0 means unknown.
     pub complete_until_ms: u64,
+    pub(super) last_term: Term,
+    /// The last entry that the copy knows to be committed, as its term and index.
+    pub(super) committed: (Term, u64),
     inventory: Option<pb::Inventory>,
 }
 
@@ -161,6 +164,8 @@ fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
     Some(BestCopy {
         node,
         last_index: last.index,
+        last_term: last.term,
+        committed: committed.map_or((0, 0), |id| (id.term, id.index)),
         inventory: copy.inventory.clone(),
         // Completeness covers only committed entries, all of which the best copy has.
         complete_until_ms: copies.iter().map(|(_, it)| it.complete_until_ms).max()?,

@@ -29,6 +29,11 @@ pub(crate) fn identify<B>(auth: &Authenticator, request: &http::Request<B>) -> R
     }
 }
 
+/// Refuses a call while the cluster may lack a part of its history. Even a read could then mislead a partner.
+pub(crate) fn check_recovered(router: &dyn Router) -> Result<(), Status> {
+    if router.cluster().is_some_and(|it| it.is_recovering()) { Err(status::recovering()) } else { Ok(()) }
+}
+
 fn admit<B>(
     guard: &Guard,
     last_verified: &mut Option<Verified>,
@@ -42,6 +47,7 @@ fn admit<B>(
     if let Some(stop) = router.cluster().and_then(|it| it.sales_stop()) {
         return Err(status::stopped(stop));
     }
+    check_recovered(&**router)?;
     let caller = match request.headers().get(http::header::AUTHORIZATION) {
         Some(header) => auth.partner_cached(header.as_bytes(), last_verified),
         None => identify(auth, request),

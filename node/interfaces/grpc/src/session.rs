@@ -187,6 +187,8 @@ impl Session {
     /// Handles one message, and returns the responses that are available immediately.
     fn handle(&mut self, request: SessionRequest) -> Result<Option<SessionResponse>, Status> {
         self.check_key()?;
+        // A session may be older than a takeover.
+        crate::guard::check_recovered(&*self.partners.router)?;
         self.partners.metrics.observe_session_message();
         let SessionRequest { calls, packed } = request;
         self.splitter.apply_shedding(&self.partners.shedder);

@@ -160,6 +160,12 @@ pub(crate) fn stopped(stop: onsale_cluster::SalesStop) -> Status {
     status(Code::Unavailable, failure_name(FailureReason::NoLeader), &stop.to_string(), Some(DELAY))
 }
 
+/// Reports that the cluster is recovering from a loss of data. Clients retry it like an election.
+pub(crate) fn recovering() -> Status {
+    let message = "sales are closed while the cluster recovers from a restore or a takeover. Try again shortly";
+    status(Code::Unavailable, failure_name(FailureReason::NoLeader), message, Some(DELAY))
+}
+
 /// Reports that this node cannot keep a stream up to date.
 pub(crate) fn stale() -> Status {
     status(

@@ -365,6 +365,10 @@ impl payment_worker::Providers for ProviderClient {
         due: &PaymentTask,
         details: payment_worker::PaymentLookup,
     ) -> Option<Vec<Command<'static>>> {
+        // A payment would take the number of a lost order, and a refund may have been paid already.
+        if self.providers.is_reinstating() {
+            return None;
+        }
         if due.provider().is(onsale_domain::Payment::BANK_TRANSFER) {
             let reason = "this was paid by bank transfer. Transfer the money back, and record the refund";
             return Some(refunds::stop_commands(due, reason));

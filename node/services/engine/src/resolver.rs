@@ -55,6 +55,10 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, client: impl SaleClient, 
     let (mut sweep, mut last_term) = (Sweep::<Reading>::default(), 0);
     loop {
         sleep(POLL_INTERVAL).await;
+        // It would redo or reverse the parts that are about to come back.
+        if cluster.is_reinstating() && sales.strong_count() > 0 {
+            continue;
+        }
         let map = cluster.map();
         let term = map.fencing.term;
         if std::mem::replace(&mut last_term, term) != term {

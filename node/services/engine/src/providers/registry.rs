@@ -285,6 +285,11 @@ impl Providers {
         self.router.get()?.upgrade()
     }
 
+    pub(super) fn is_reinstating(&self) -> bool {
+        let router = self.router();
+        router.as_deref().and_then(crate::routing::Router::cluster).is_some_and(|it| it.is_reinstating())
+    }
+
     pub(super) fn map(&self) -> Arc<Map> {
         self.router().and_then(|it| it.map()).unwrap_or_default()
     }
