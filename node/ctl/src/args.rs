@@ -191,6 +191,9 @@ pub enum Noun {
     /// Manage a standby site, and fail over to it.
     #[command(subcommand)]
     Standby(super::standby::Verb),
+    /// Show the progress and the report of the last restore, recovery or forced takeover.
+    #[command(subcommand)]
+    Recovery(super::recovery::Verb),
     /// Show and resolve the work that is pending between events and organisers.
     #[command(subcommand)]
     Transactions(super::transactions::Verb),

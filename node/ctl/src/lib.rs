@@ -44,6 +44,7 @@ mod privacy;
 mod problems;
 mod profile;
 mod promo_codes;
+mod recovery;
 mod rehearsal;
 mod reinstate;
 mod replacement;
@@ -165,6 +166,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         args::Noun::Keys { verb } => operations::keys(&client, verb)?,
         args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
         args::Noun::Standby(verb) => standby::run(&client, verb)?,
+        args::Noun::Recovery(verb) => recovery::run(&client, verb)?,
         args::Noun::Transactions(verb) => transactions::run(&client, verb)?,
         args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
         args::Noun::Rollout(options) => rollout::run(&client, options)?,

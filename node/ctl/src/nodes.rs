@@ -55,14 +55,8 @@ pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
         return Ok(output.unchanged_if(true, "those nodes are not members"));
     }
     let mut lines = vec![
-        "Sales have resumed on the surviving nodes. The last orders before the failure may \
-         be missing."
-            .to_owned(),
-        "Keep the lost nodes off the network until their data directories are empty. Then join and promote them."
-            .into(),
-        "If the cluster has a backup, set backup.to to an empty location on every node, and \
-         keep the old backup."
-            .into(),
+        crate::recovery::await_report(client),
+        "Empty the data directories of the lost nodes. Then join and promote them.".into(),
     ];
     lines.extend(standby::affected_events(&takeover));
     Output::new(&takeover, lines.join("\n"))

@@ -8,6 +8,7 @@
 
 mod recorded;
 
+use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
@@ -52,6 +53,8 @@ struct Report {
     new_codes: Vec<Remark>,
     /// Lines that conflict with the current state.
     unfit: Vec<Remark>,
+    /// The events that were paused, because some places of their lost orders could not be blocked.
+    paused_events: Vec<u64>,
     dry_run: bool,
     /// Lines without a recording, which a dry run cannot try.
     untried: usize,
@@ -119,6 +122,10 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         // After a failure, the event starts the resolver by itself.
         let _started = crate::transactions::resolve(client, Some(recorded.event_id));
     }
+    if !args.dry_run {
+        pause_unprotected(client, &mut report)?;
+        crate::recovery::end_review(client)?;
+    }
     let output = Output::new(&report, report.text())?;
     if report.unfit.is_empty() {
         let is_unchanged = !args.dry_run && report.reinstated + report.other_changes == 0;
@@ -133,10 +140,21 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
     bail!(
         "{} lines conflict. Seats marked KEPT stay blocked until their order is reinstated. \
          To release them, run `onsale ctl events unblock EVENT --for \"lost order ID\"`. \
-         Places marked NOT KEPT can be sold again although their buyers have tickets: \
-         notify the partners",
+         Buyers have tickets for the places marked NOT KEPT, so their events are paused",
         report.unfit.len()
     )
+}
+
+/// Pauses the events in which a lost order has places that could not be blocked.
+fn pause_unprotected(client: &Client, report: &mut Report) -> anyhow::Result<()> {
+    let unprotected = report.unfit.iter().filter(|it| !it.not_kept.is_empty());
+    for event_id in BTreeSet::from_iter(unprotected.map(|it| it.event_id)) {
+        // An event that is not on sale refuses this.
+        if post::<serde_json::Value>(client, event_id, "pause", &serde_json::json!({}))?.is_ok() {
+            report.paused_events.push(event_id);
+        }
+    }
+    Ok(())
 }
 
 /// The result of reinstating a line, or the reason for its conflict.
@@ -256,6 +274,9 @@ impl Report {
             )
         });
         let mut text: String = remarks.collect();
+        for event in &self.paused_events {
+            text += &format!("event {event} is paused. Free those places, resume it, and run this command again\n");
+        }
         if self.other_changes > 0 {
             text +=
                 &format!("{} other changes: scans, names, payments, transfers or seating plans\n", self.other_changes);

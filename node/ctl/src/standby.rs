@@ -115,11 +115,7 @@ fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
         for event in endangered.filter(|event| !takeover.lost_events.contains(event)) {
             lines.push(format!("Event {event} continues from a replica that may also lack earlier orders."));
         }
-        lines.push(
-            "This site does not write to the lost site's backup. If backup.to points there, set \
-             it to an empty location on every node and restart the nodes one at a time."
-                .into(),
-        );
+        lines.push(crate::recovery::await_report(client));
     }
     lines.extend(affected_events(&takeover));
     let replicas = watch(client, &request.site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;

@@ -266,6 +266,7 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         admin.start_migration(migration);
+        admin.start_recoveries();
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
         tokio::spawn(Arc::clone(&admin).run_series());

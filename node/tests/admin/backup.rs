@@ -1,7 +1,7 @@
 //! Backup and restore tests, and their helpers.
 //!
-//! A restore to an earlier time writes a *gap* file, which lists what was acknowledged after that time. `onsale ctl
-//! orders reinstate` applies it to the restored cluster.
+//! A restore to an earlier time writes a *gap* file, which lists what was acknowledged after that time, and reinstates
+//! it. With `--review`, that is left to `onsale ctl orders reinstate`.
 
 mod bucket;
 mod conflicts;
@@ -104,7 +104,7 @@ pub fn until_backed_up(config: &Config) {
     let now_ms = MachineClock.now_ms();
     let store = Store::open(&config.backup).unwrap();
     until("the backup covers the present", || {
-        let backup = Backup::of(store.clone()).ok()?;
+        let backup = Backup::newest(&store).ok()?;
         let has_all = backup.groups().len() > config.cluster.sale_groups as usize;
         (has_all && backup.covered_until_ms()? > now_ms).then_some(())
     });
@@ -184,6 +184,12 @@ fn sold(local: &LocalCluster, event: u64) -> u64 {
     local.api().event_linearizable(event).unwrap().seats.sold
 }
 
+/// Opens an event after `restore --review`, although its later orders are not reinstated.
+fn open_without_reinstating(local: &LocalCluster, event: u64) {
+    post(local, &format!("/v1/events/{event}/resume"), json!({}));
+    assert_ok(ctl(local, &["recovery", "continue"]), "Sales have resumed");
+}
+
 /// The node onto which a lost cluster is restored. It has node 1's configuration, with a new data directory and backup
 /// target.
 struct SpareNode {
@@ -203,8 +209,17 @@ impl SpareNode {
     }
 
     fn restore(&self, from: &str, at_ms: Option<u64>) -> Result<String, String> {
+        self.restore_with(from, at_ms, &[])
+    }
+
+    fn restore_for_review(&self, from: &str, at_ms: u64) -> Result<String, String> {
+        self.restore_with(from, Some(at_ms), &["--review"])
+    }
+
+    fn restore_with(&self, from: &str, at_ms: Option<u64>, flags: &[&str]) -> Result<String, String> {
         let (file, dir) = (path_str(&self.file), path_str(&self.config.node.data_dir));
         let mut args = vec!["restore", "--from", from, "--config", file, dir];
+        args.extend(flags);
         let at = at_ms.map(format_time);
         args.extend(at.iter().flat_map(|at| ["--at", at]));
         onsale(&args)

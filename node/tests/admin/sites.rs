@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 use onsale_server::config::Config;
 use onsale_tools::local::LocalCluster;
 
-use crate::admin::backup::{metric, until_backed_up};
+use crate::admin::backup::until_backed_up;
 use crate::support::program::{as_operator, output_of};
 use shop::Shop;
 
@@ -60,6 +60,9 @@ fn files(dir: &Path) -> BTreeMap<PathBuf, Vec<u8>> {
     let mut found = BTreeMap::new();
     for entry in dir.read_dir().unwrap() {
         let path = entry.unwrap().path();
+        if path.ends_with("generation-2") || path.ends_with("fences") {
+            continue;
+        }
         if path.is_dir() {
             found.extend(files(&path));
         } else {
@@ -122,7 +125,7 @@ fn replicas_of_a_dead_node_move_within_its_zone_and_return() {
 #[test]
 fn planned_takeover_is_followed_by_a_forced_failback() {
     let (backups, mut backup_config) = (tempfile::tempdir().unwrap(), Config::default());
-    let [old_backup, new_backup] = ["first", "second"].map(|name| backups.path().join(name));
+    let old_backup = backups.path().join("backup");
     let mut local = start(3, |base| {
         base.node.site = "west".into();
         (base.backup.to, base.backup.every_ms) = (old_backup.display().to_string(), 500);
@@ -186,19 +189,8 @@ fn planned_takeover_is_followed_by_a_forced_failback() {
     println!("forced takeover: longest pause {pause:.1?}, {} of {acked} orders lost", acked.saturating_sub(surviving));
     assert!((sold..=acked).contains(&surviving), "{sold} <= {surviving} <= {acked}");
 
-    // The history has diverged from the old backup, which must stay untouched. Backups resume in a new location.
-    until("the new site refuses the old backup, and falls behind", || {
-        (0..3).any(|index| {
-            let log = std::fs::read_to_string(&local.nodes()[index].log).unwrap();
-            log.contains("from before the forced takeover") && metric(&local, index, "onsale_backup_lag_seconds") > 2.0
-        })
-    });
-    backup_config.backup.to = new_backup.display().to_string();
-    for index in 0..3 {
-        local.kill(index);
-        local.reconfigure(index, |config| config.backup = backup_config.backup.clone()).unwrap();
-        local.restart(index).unwrap();
-    }
+    // The history has diverged from the old backup, which must stay untouched. It continues in a new generation.
+    ctl_until(&local, 0, "recovery show", "backup/generation-2");
     until_backed_up(&backup_config);
     assert!(files(&old_backup) == old_files, "the old backup has changed");
 }

@@ -71,7 +71,7 @@ pub enum Nodes {
         /// IDs of the nodes whose data is lost, such as 2,3.
         #[arg(long, required = true, value_name = "NODES", value_delimiter = ',')]
         lost: Vec<u64>,
-        /// Accept that orders stored only on the lost nodes are gone, and that their seats go on sale again.
+        /// Accept that orders which neither the survivors nor the backup have are gone, and that their seats go on sale again.
         #[arg(long)]
         accept_data_loss: bool,
         /// Accept the loss of an event that the command has reported. Can be repeated.

@@ -49,7 +49,7 @@ const entry = ({ kind, urgent, nodes, title, cause, remedy }, may) =>
     h("strong", {}, title),
     h("p", {}, cause),
     h("p", {}, h("b", {}, t("problems.remedy")), withCode(remedy)),
-    /backup|recovery_file/.test(kind) && bar(link(t("backup.open"), "#/backup")),
+    /backup|recovery/.test(kind) && bar(link(t("backup.open"), "#/backup")),
     kind === "clock_provisional" &&
       may("nodes:manage") &&
       bar(

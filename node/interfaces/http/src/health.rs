@@ -23,6 +23,11 @@ pub async fn ready(app: Data<AppState>) -> Response {
     if let (None, Some(notice)) = (&health.stranger, app.admin.migration_notice()) {
         return Err(Problem::new(Reason::NotReady, notice));
     }
+    if let Some(notice) =
+        app.admin.recovery_notice().filter(|_| health.stranger.is_none() && app.admin.is_recovering_by_itself())
+    {
+        return Err(Problem::new(Reason::NotReady, notice));
+    }
     let mut body = readiness(health)?;
     if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.clock_state() {
         body["clock"] = json!(state);

@@ -68,6 +68,7 @@ mod profile;
 mod promo_codes;
 mod promotion;
 mod proxy;
+mod recovery;
 mod refunds;
 mod reinstate;
 mod reports;

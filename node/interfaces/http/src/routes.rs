@@ -97,6 +97,7 @@ pub(crate) fn table() -> RouteTable {
     table.add("Cluster", upgrade::routes);
     table.add("Cluster", crate::master_key::routes);
     table.add("Cluster", crate::backup::routes);
+    table.add("Cluster", crate::recovery::routes);
     table.add("Cluster", crate::shedding::routes);
     table.add("Cluster", crate::feature_flags::routes);
     table.add("Description", openapi_routes);
@@ -112,6 +113,7 @@ pub fn configure(config: &mut ServiceConfig) {
     let table = table();
     // Probes and pages need no key, and are not part of the API.
     let scope = web::scope("")
+        .wrap(from_fn(crate::recovery::refuse_requests))
         .wrap(from_fn(crate::migration::refuse_requests))
         .wrap(from_fn(crate::fence::refuse_requests))
         .wrap(from_fn(observe))

@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use anyhow::{Context as _, ensure};
 use onsale_backup::service::SETTINGS_COPY;
-use onsale_backup::{Backup, Store};
+use onsale_backup::{Backup, Store, generations};
 use onsale_engine::privacy::MasterKeyFile;
 
 use super::key_test::KeyFile;
@@ -12,7 +12,7 @@ use super::recovery::Recovery;
 use crate::backup_keys;
 use crate::config::Config;
 
-#[derive(clap::Args, Debug)]
+#[derive(clap::Args, Clone, Debug)]
 pub struct Source {
     /// The backup location: a directory or s3://BUCKET/PREFIX [default: that of the node in --config]
     #[arg(long, value_name = "BACKUP", required_unless_present_any = ["config", "recovery_file"])]
@@ -26,6 +26,9 @@ pub struct Source {
     /// A recovery file from the console. It supplies the location, the credentials and all keys.
     #[arg(long, value_name = "FILE", conflicts_with = "key_file")]
     pub recovery_file: Option<PathBuf>,
+    /// The generation to read. Each restore or forced takeover begins another, and the first is 1 [default: the newest]
+    #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
+    pub generation: Option<u32>,
     #[command(flatten)]
     pub master_key: KeyFile,
 }
@@ -39,7 +42,7 @@ impl Source {
     pub(super) fn open(&self, recovery: Option<&Recovery>) -> anyhow::Result<(Backup, Option<Config>)> {
         let config = self.config.as_deref().map(Config::read).transpose()?;
         if let Some(recovery) = recovery {
-            return Ok((Backup::of(recovery.open(self.from.as_deref(), config.as_ref())?)?, config));
+            return Ok((self.list(&recovery.open(self.from.as_deref(), config.as_ref())?)?, config));
         }
         if let Some(node) = &config
             && !node.backup.is_on()
@@ -68,13 +71,20 @@ impl Source {
             Some(path) => backup_keys::of_file(store, &path)?,
             None => backup_keys::of_lines(store, &[]),
         };
-        Ok((Backup::of(store)?, config))
+        Ok((self.list(&store)?, config))
+    }
+
+    fn list(&self, location: &Store) -> anyhow::Result<Backup> {
+        match self.generation {
+            Some(number) => Backup::of(generations::nth(location, number)),
+            None => Backup::newest(location),
+        }
     }
 
     fn open_stored(&self, config: &Config) -> anyhow::Result<Backup> {
         let (data_dir, from) = (&config.node.data_dir, self.from.as_deref());
         let master = MasterKeyFile::new(&config.privacy, data_dir, false)?;
         let private_hosts = config.backup.private_hosts(&config.notifications.allow_private);
-        Backup::of(onsale_admin::open_stored_backup(data_dir, &master, &private_hosts, from)?)
+        self.list(&onsale_admin::open_stored_backup(data_dir, &master, &private_hosts, from)?)
     }
 }

@@ -14,7 +14,7 @@ use onsale_engine::privacy::{MasterKeyFile, MasterKeys};
 use super::recovery::Recovery;
 use crate::config::Config;
 
-#[derive(clap::Args, Debug, Default)]
+#[derive(clap::Args, Clone, Debug, Default)]
 pub struct KeyFile {
     /// The master key file, which opens the backup and its personal data [default: that of the node in --config]
     #[arg(long, value_name = "FILE", env = "ONSALE_MASTER_KEY_FILE")]

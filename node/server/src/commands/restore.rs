@@ -9,7 +9,7 @@ use anyhow::{Context as _, ensure};
 use onsale_backup::encrypted::EncryptedSamples;
 use onsale_backup::playback::block_on;
 use onsale_backup::restore::{Options, Outcome, restore_in_detail};
-use onsale_backup::{Backup, Store, in_place, now_ms, print, restore_point};
+use onsale_backup::{Backup, Store, generations, in_place, now_ms, print, restore_point};
 use onsale_cluster::map::{NodeEntry, NodeState};
 use onsale_engine::privacy::MasterKeyFile;
 
@@ -23,10 +23,14 @@ use crate::config::Config;
 pub struct Args {
     #[command(flatten)]
     pub source: Source,
-    /// The restore point, such as 2026-09-01T10:15:00+02:00 or "10 minutes ago". A timestamp without an offset is in
-    /// UTC [default: the end of the backup]
+    /// The restore point, such as 2026-09-01T10:15:00+02:00 or "10 minutes ago". Settings return to that
+    /// time, and the later orders are reinstated [default: the end of the backup]
     #[arg(long, value_name = "T", value_parser = parse_restore_point)]
     pub at: Option<u64>,
+    /// Do not reinstate the later orders. Sales and doors stay closed until you have reviewed gap.json, and run
+    /// `onsale ctl orders reinstate` with it.
+    #[arg(long, requires = "at", conflicts_with = "no_fence")]
+    pub review: bool,
     /// Restore a copy for testing and leave the original cluster running. It sends no money or messages.
     #[arg(long)]
     pub no_fence: bool,
@@ -34,7 +38,8 @@ pub struct Args {
     /// first active node. The others rejoin and are promoted when they start.
     #[arg(long, requires = "config", conflicts_with = "no_fence")]
     pub in_place: bool,
-    /// An empty location for the restored cluster's backup. It replaces backup.to in the configuration file.
+    /// Move the backup to this empty location, by replacing backup.to in the configuration file [default: it
+    /// continues in a new generation]
     #[arg(long, value_name = "BACKUP", requires = "in_place", value_parser = clap::builder::NonEmptyStringValueParser::new())]
     pub backup_to: Option<String>,
     /// Restore this backup although the cluster has another, newer one. Orders that only that one has are lost.
@@ -48,7 +53,7 @@ pub struct Args {
 
 fn parse_restore_point(text: &str) -> Result<u64, &'static str> {
     restore_point::parse(text, now_ms())
-        .ok_or("expected a timestamp such as 2026-09-01T10:15:00+02:00 or \"10 minutes ago\"")
+        .ok_or("expected a timestamp with its offset or Z, such as 2026-09-01T10:15:00+02:00, or \"10 minutes ago\"")
 }
 
 pub fn run(args: Args) -> anyhow::Result<()> {
@@ -68,6 +73,14 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         Some(recovery) => check_recovery(&args, recovery, &backup, config.as_ref())?,
         None => None,
     };
+    if let Some(number) = args.source.generation.filter(|_| !args.accept_data_loss && !args.no_fence) {
+        let newest = Source { generation: None, ..args.source.clone() }.open(recovery.as_ref())?.0.location();
+        ensure!(
+            generations::split(&newest).1 <= number,
+            "the cluster has run since generation {number}, and its later orders are in {newest}. They would be lost, \
+             and their seats sold again. Nothing was changed. Omit --generation, or pass --accept-data-loss"
+        );
+    }
     let options = Options {
         at_ms: args.at,
         node: config.as_ref().map(|Config { node, .. }| NodeEntry {
@@ -80,6 +93,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         segment_mib: config.clone().unwrap_or_default().log.segment_mib,
         // Fencing permanently stops the original cluster's nodes, so that two clusters never sell the same seats.
         fences: !args.no_fence,
+        is_reviewed: args.review,
     };
     let outcome = match (&config, &args.source.config) {
         (Some(config), Some(file)) if args.in_place => restore_in_place(&args, &backup, &options, config, file)?,
@@ -108,7 +122,7 @@ fn check_recovery(
     backup: &Backup,
     config: Option<&Config>,
 ) -> anyhow::Result<Option<PathBuf>> {
-    let data = EncryptedSamples { map: in_place::last_map(backup)?, ..Default::default() };
+    let data = EncryptedSamples { map: backup.last_map()?, ..Default::default() };
     // A copy replaces nothing, so it loses nothing.
     if !args.accept_data_loss && !args.no_fence {
         recovery.ensure_latest(&data.map)?;
@@ -154,15 +168,10 @@ fn restore_in_place(
         Some(to) => target.to = std::path::absolute(to)?.display().to_string(),
         None => {}
     }
-    let from = &backup.location();
-    ensure!(
-        !target.is_on() || resolve(target.to.as_ref())? != resolve(from.as_ref())?,
-        "the restored cluster cannot back up to {from}, which it is restored from. Nothing was changed. \
-         Pass the old location with --from, and an empty one with --backup-to"
-    );
-    // Restoring from elsewhere while also moving `backup.to` would abandon the cluster's own, possibly newer, backup.
+    let generation = backup.location();
+    let (from, _) = generations::split(&generation);
+    // Restoring from elsewhere would abandon the cluster's own, possibly newer, backup.
     if let Some(own) = Store::configured(&config.backup)?
-        && target.to != config.backup.to
         && resolve(from.as_ref())? != resolve(config.backup.to.as_ref())?
     {
         ensure!(
@@ -181,7 +190,8 @@ fn restore_in_place(
     });
     let edit = edit.transpose().with_context(cannot_edit)?;
     target.check(&config.node.data_dir).map_err(|(key, reason)| anyhow::anyhow!("{key} {reason}"))?;
-    let store = Store::configured(&target)?;
+    let is_moved = edit.is_some() && resolve(target.to.as_ref())? != resolve(from.as_ref())?;
+    let store = Store::configured(&target)?.filter(|_| is_moved);
 
     // Move the old data aside. Only the first node gets restored data in its place.
     let first = in_place::first_node(backup)?;
@@ -228,7 +238,7 @@ fn warn_of_earlier_gap(old_dir: &Path) -> anyhow::Result<()> {
     let gap = serde_json::from_slice::<onsale_api::gap::Gap>(&fs::read(&path).unwrap_or_default());
     if gap.is_ok_and(|it| !it.channels.is_empty()) {
         print(format_args!(
-            "WARNING: {} has orders from an earlier restore. Reinstate it too, unless you already have",
+            "{} is from an earlier restore. Reinstate it too, if that had left any orders to you",
             path.display()
         ))?;
     }

@@ -187,7 +187,7 @@ impl Node {
 
     /// Adds the key and the secret, unless they are configured.
     async fn add_credentials(&self, settings: &mut onsale_shop::Config) -> anyhow::Result<()> {
-        while !self.cluster.ready() {
+        while !self.cluster.ready() || self.admin.is_recovering_by_itself() {
             sleep(SHORT_PAUSE).await;
         }
         // Even with both configured, buyers' contact details need the master key.

@@ -260,7 +260,8 @@ impl Admin {
             is_ready: !*self.parts.leaving.borrow()
                 && cluster.ready()
                 && cluster.has_copied_uploads()
-                && !self.awaits_clock(),
+                && !self.awaits_clock()
+                && !self.is_recovering_by_itself(),
             stranger: (cluster.exclusion().map(|it| it.to_string())).or(cluster.sales_stop().map(|it| it.to_string())),
             stopped_groups: cluster.stopped_groups(),
             disputed_groups: cluster.disputed_groups(),

@@ -13,6 +13,7 @@ mod organisers;
 mod privacy;
 pub mod problems;
 mod reapply;
+mod recovery;
 mod reinstate;
 mod retention;
 mod rollouts;

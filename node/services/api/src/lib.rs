@@ -42,6 +42,7 @@ pub mod products;
 pub mod profile;
 pub mod promo_codes;
 pub mod promotion;
+pub mod recovery;
 pub mod rehearsal;
 pub mod rejection;
 pub mod reports;

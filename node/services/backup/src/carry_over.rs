@@ -13,15 +13,17 @@ use std::sync::Arc;
 use anyhow::{Context as _, anyhow};
 use onsale_actors::codec::snapshot;
 use onsale_api::gap::{Line, Recorded};
+use onsale_api::requests::Acknowledged;
 use onsale_auth::pass;
 use onsale_auth::secret::random;
-use onsale_cluster::map::{self, Map, PassKey, RewindReport};
+use onsale_cluster::map::{self, Map, PassKey, RewindReport, UndoneChanges};
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::order::OrderState;
 use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::SectionStatus;
 use onsale_domain::rejection::Phase;
 use onsale_domain::state::SaleState;
 use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
@@ -55,6 +57,10 @@ pub struct CarriedOver {
     pub recordings: Vec<Recorded>,
     /// Messages for the operator.
     pub notes: Vec<String>,
+    /// Those of the notes that ask for a decision, each with its event.
+    pub decisions: Vec<(u64, String)>,
+    /// The number of later orders that the restore has brought back or changed.
+    pub reinstated: usize,
     /// The operator's tasks in another cluster that gets only the gap file, as after a forced takeover.
     pub manual_steps: Vec<String>,
 }
@@ -148,7 +154,19 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 rewind::compare_event(&mut state, &last, undone);
                 rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
                 report.notes.extend(rewind::extensions::rewind(&mut state.extensions, &last.extensions, undone));
+                let mut until_reinstated = UndoneChanges::default();
+                rewind::extensions::compare_reinstated(&state.extensions, &last.extensions, &mut until_reinstated);
+                let cancelled = Vec::from_iter(last.extensions.plan.sections(SectionStatus::Cancelled));
+                cut.cancelled_sections.extend((!cancelled.is_empty()).then_some((event, cancelled)));
+                let has_orders = lines.iter().any(|it| it.request.acknowledged == Acknowledged::Confirmed);
                 report.add_later(event, &mut state, last, lines, &in_flight, &awaited)?;
+                let is_recorded = report.recordings.last().is_some_and(|it| it.event_id == event);
+                if !cut.reinstates || (!is_recorded && until_reinstated.needs_pause) {
+                    undone.changes.extend(until_reinstated.changes);
+                    undone.needs_pause |= until_reinstated.needs_pause;
+                }
+                let is_left = cut.awaits_reinstatement && has_orders && !is_recorded && !state.rules.test_mode;
+                undone.list_and_pause("orders, which `orders reinstate` can enter again", is_left);
             }
             // Report the lost changes, and stop sales that are unsafe until the operator has acted.
             if is_home {
@@ -174,7 +192,9 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     .is_some_and(|last| last.extensions().moved.last_request != state.extensions.moved.last_request);
                 if undone.needs_pause || cut.adopted.contains(&event) {
                     cut.stopped.insert(event);
-                    notes.extend(rewind::stop_sales(event, &mut state, &mut cut.map));
+                    let stop = rewind::stop_sales(event, &mut state, &mut cut.map);
+                    notes.extend(stop.clone());
+                    report.decisions.extend(stop.map(|text| (event, text)));
                 } else if cut.awaits_reinstatement
                     && recording.is_some_and(|it| it.event_id == event)
                     && changed.is_some_and(|last| last.phase() == Phase::Open)
@@ -182,7 +202,9 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                     cut.stopped.insert(event);
                     rewind::pause_until_reinstated(&mut state);
                 }
-                if had_moved {
+                if had_moved && cut.reinstates {
+                    notes.push(format!("kept: the move of event {event} to another hall"));
+                } else if had_moved {
                     notes.push(format!(
                         "event {event} had moved to another hall. Reinstate its orders to bring the move back; do not repeat it"
                     ));
@@ -196,10 +218,11 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 report
                     .manual_steps
                     .push(format!("pause event {event} now, and cancel it again after `orders reinstate`"));
-                report.notes.push(format!(
-                    "event {event} was cancelled after the restore point. Run `orders reinstate` \
-                     before you cancel it again or resume it"
-                ));
+                let first = if cut.reinstates { "Its refunds are kept" } else { "First run `orders reinstate`" };
+                let text = format!(
+                    "event {event} was cancelled after the restore point. {first}. Cancel it again, or resume it"
+                );
+                report.leave_to_operator(event, text);
             }
             store_state(stored, &state, level);
         }
@@ -218,7 +241,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
 }
 /// Returns each sale's newest snapshot. The logs end at different times, so a moved sale may be in two groups. The copy
 /// with the higher applied index is the one after the move.
-fn newest_sales(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, &log::SaleSnapshot> {
+pub(crate) fn newest_sales(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, &log::SaleSnapshot> {
     let mut sales = BTreeMap::<u64, &log::SaleSnapshot>::new();
     for sale in groups.values().flat_map(|state| &state.sales) {
         let newest = sales.entry(sale.sale_id).or_insert(sale);
@@ -250,6 +273,11 @@ fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_
 }
 
 impl CarriedOver {
+    pub(crate) fn leave_to_operator(&mut self, event: u64, text: String) {
+        self.notes.push(text.clone());
+        self.decisions.push((event, text));
+    }
+
     /// Rewinds the cluster map, reports the later changes to keys, and replaces the key that signs passes and tokens.
     fn rewind_map(&mut self, cut: &mut RestoreState, homes: &BTreeMap<u64, GroupId>) -> anyhow::Result<RewindReport> {
         apply_after_hole(cut);
@@ -329,7 +357,7 @@ fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<
 }
 
 /// Returns the sale's envelopes that its last state no longer has. If the sale was deleted, that is all of them.
-fn erased_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
+pub(crate) fn erased_envelopes(sale: &Sale, last: Option<&Sale>) -> BTreeSet<u32> {
     let has = |sale: &Sale, number: u32| sale.vault().get(number).is_some();
     let present = (0..sale.vault().total_stored()).filter(|number| has(sale, *number));
     present
@@ -363,6 +391,19 @@ pub fn apply(sale: &mut Sale, partner: PartnerId, command: Command<'_>) -> Outco
     let key = u128::from(sale.now_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(sale.digest() >> 2);
     let request = Request { partner, channel: ChannelId(0), key: IdempotencyKey(key), hash: 0, command };
     sale.apply(sale.now_ms(), &request, &mut Vec::new())
+}
+
+/// Cancels those of the sections that are not cancelled yet, which refunds the orders that are left in them. Returns
+/// whether there were any.
+pub(crate) fn cancel_sections(sale: &mut Sale, sections: &[u16]) -> bool {
+    let known = sections.iter().copied().filter(|it| usize::from(*it) < sale.venue().sections.len());
+    let sections = Vec::from_iter(known.filter(|it| sale.section_status(*it) < SectionStatus::Cancelled));
+    if sections.is_empty() {
+        return false;
+    }
+    // The list already names the passes that were cancelled with their days.
+    let cancel = Service::SetSectionStatus { sections, status: SectionStatus::Cancelled, keeps_passes: true };
+    matches!(apply(sale, PartnerId(0), cancel.into()), Outcome::Done(_))
 }
 
 /// Returns the sale's holds that are paid orders in its last state.

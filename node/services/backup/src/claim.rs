@@ -55,9 +55,7 @@ impl Claim {
         let recorded: BTreeSet<String> = first.lines().map(str::to_owned).chain(later).collect();
         ensure!(
             names.iter().any(|name| recorded.contains(name)),
-            "{store} contains the backup of another cluster and was not changed. Set \
-             backup.to to an empty location. A restored cluster also counts as a new \
-             cluster"
+            "{store} contains the backup of another cluster and was not changed. Set backup.to to an empty location"
         );
         if claim.term() != takeover.term {
             claim = Claim::renew(store, takeover)?;
@@ -66,6 +64,11 @@ impl Claim {
             store.put(&format!("{NODES}/{name}"), Bytes::new())?;
         }
         Ok(claim)
+    }
+
+    /// Reads a store's claim, which may be that of another cluster.
+    pub(crate) fn read(store: &Store) -> anyhow::Result<Option<Claim>> {
+        Ok(store.get(CLUSTER)?.map(Claim))
     }
 
     /// Updates the term of a store that has no data yet. Standbys claim their store long before they write to it.
@@ -84,8 +87,7 @@ impl Claim {
         ensure!(
             !is_used,
             "{store} contains the backup from before the forced takeover and was not \
-             changed, because it may contain lost orders. Set backup.to to an empty \
-             location on every node"
+             changed. The backup continues in a new generation when the takeover is finished"
         );
         ensure!(!takeover.is_unfinished, "the backup at {store} will start when the forced takeover is finished");
         let text = String::from_utf8_lossy(&stored.0);

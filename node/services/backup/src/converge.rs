@@ -11,6 +11,7 @@
 pub mod events;
 mod legacy;
 mod outcomes;
+pub(crate) mod reinstatement;
 mod resolver;
 
 use std::collections::{BTreeMap, BTreeSet};

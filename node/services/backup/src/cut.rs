@@ -28,7 +28,7 @@ use prost::Message as _;
 use crate::entries::stamp_ms;
 use crate::playback::Playback;
 use crate::read_ahead::ReadAhead;
-use crate::{Backup, format_time};
+use crate::{Backup, ReplayStart, format_time};
 
 #[derive(Default)]
 pub struct RestoreState {
@@ -44,6 +44,10 @@ pub struct RestoreState {
     pub stopped: BTreeSet<u64>,
     /// Whether events with later orders are paused until those are reinstated.
     pub awaits_reinstatement: bool,
+    /// Whether the restore reinstates them itself.
+    pub reinstates: bool,
+    /// The sections that the restore then cancels again, by event.
+    pub cancelled_sections: BTreeMap<u64, Vec<u16>>,
     /// The term of the last forced takeover in the restored map.
     pub takeover_term: u64,
     pub facts: LogFacts,
@@ -148,9 +152,38 @@ impl RestoreState {
             let time = format_time(at_ms);
             format!("the backup of group {group} does not cover {time}")
         })?;
-        let mut playback = Playback::begin(backup, group, start).await?;
         // An entry cannot be newer than its copy in the backup, regardless of its own timestamp.
-        let is_later = |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
+        let is_later = move |entry: &Committed, written_ms| written_ms > at_ms && stamp_ms(entry) > at_ms;
+        self.replay_in_two(backup, group, start, is_later).await
+    }
+
+    /// Replays one group to the entry `index` and then to the end of its log, and stores both states.
+    pub(crate) async fn replay_from_index(
+        &mut self,
+        backup: &Backup,
+        group: GroupId,
+        index: u64,
+    ) -> anyhow::Result<()> {
+        let history = backup.history(group)?;
+        let starts = history.starts();
+        let start = starts.iter().rfind(|it| it.first() <= index + 1);
+        if start.is_none() || history.describe_hole(group).is_some() {
+            self.facts.incomplete.insert(group);
+        }
+        let start = start.or(starts.first()).with_context(|| format!("the backup has no data for group {group}"))?;
+        self.replay_in_two(backup, group, start, move |entry: &Committed, _| entry.index > index).await?;
+        self.facts.read_withdrawals(backup, group, index + 1)
+    }
+
+    async fn replay_in_two(
+        &mut self,
+        backup: &Backup,
+        group: GroupId,
+        start: &ReplayStart,
+        is_later: impl Fn(&Committed, u64) -> bool,
+    ) -> anyhow::Result<()> {
+        let starts = backup.history(group)?.starts();
+        let mut playback = Playback::begin(backup, group, start).await?;
         let facts = &mut self.facts;
         let mut has_more = playback.play(is_later, |entry| facts.observe(entry)).await?;
         if group == ROOT_GROUP {
@@ -261,9 +294,16 @@ impl LogFacts {
     fn read_unreachable(&mut self, backup: &Backup, group: GroupId) -> anyhow::Result<()> {
         let history = backup.history(group)?;
         self.incomplete.extend(history.describe_hole(group).map(|_| group));
-        let end = history.starts().last().map_or(0, |start| start.end);
+        self.read_withdrawals(backup, group, history.starts().last().map_or(0, |start| start.end))
+    }
+
+    /// Reads those changes in all entries from the index `first` on, without replaying them.
+    fn read_withdrawals(&mut self, backup: &Backup, group: GroupId, first: u64) -> anyhow::Result<()> {
         let mut scratch = Scratch::default();
-        each_entry(backup, group, end..u64::MAX, |entry| {
+        each_entry(backup, group, first..u64::MAX, |entry| {
+            if entry.index < first {
+                return Ok(());
+            }
             if group == ROOT_GROUP {
                 for change in log::MapEntry::decode(entry.payload.clone())?.changes {
                     match change.change {

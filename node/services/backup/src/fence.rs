@@ -4,7 +4,6 @@
 //! conditional write, so of two replacements that have read the same fence, only one adds the next. None is ever
 //! overwritten or pruned, and each repeats the earlier ones. `onsale_cluster` decides what a fence means for a node.
 
-mod generations;
 pub mod predecessor;
 #[cfg(test)]
 mod tests;
@@ -20,7 +19,7 @@ use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, oneshot};
 
 use crate::layout::{FENCES, HEADS, group_of};
-use crate::{Store, claim, format_time, now_ms};
+use crate::{Store, claim, format_time, generations, now_ms};
 
 /// The most requests for one witness that may hang at a time. Each has a thread.
 const REQUESTS_MAX: usize = 4;
@@ -146,7 +145,7 @@ impl Witness for StoreWitness {
 /// Returns whether a generation belongs to a cluster with one of these directories, and has a head of a writer. A
 /// standby site's own store has the first without the second.
 fn is_written_by(store: &Store, dirs: &DataDirs, writers: &BTreeSet<NodeId>) -> anyhow::Result<bool> {
-    for generation in generations::all(store)?.iter().rev() {
+    for generation in generations::all(store)?.values().rev() {
         let is_writer = |node: NodeId| writers.is_empty() || writers.contains(&node);
         if generation.list(HEADS)?.iter().any(|(node, _)| node.parse().is_ok_and(is_writer))
             && !claim::incarnations(generation)?.is_disjoint(dirs)

@@ -228,3 +228,5 @@ pub(crate) fn by_channel(lines: Vec<Line>, recordings: Vec<Recorded>, map: &Map,
 
 /// The file in the restored directory that contains the gap.
 pub const GAP_FILE: &str = "gap.json";
+/// The same for a forced takeover. A node writes it only if some orders cannot come back by themselves.
+pub const TAKEOVER_GAP_FILE: &str = "gap-takeover.json";

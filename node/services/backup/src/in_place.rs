@@ -18,21 +18,9 @@ pub use crate::target::{DATA_FILES, MIGRATION_COPY, MIGRATION_RECORD};
 use crate::target::{REJOINING, Target};
 use crate::{Backup, Store, claim, layout};
 
-/// Returns the last cluster map that can be read.
-pub fn last_map(backup: &Backup) -> anyhow::Result<onsale_cluster::map::Map> {
-    let mut backup = backup.clone();
-    loop {
-        match backup.map() {
-            // Leave out the damaged object that caused the error, and try again.
-            Err(error) if backup.exclude(&error) => {}
-            map => return map,
-        }
-    }
-}
-
 /// Returns the node that gets the restored state.
 pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
-    let mut nodes = last_map(backup)?.nodes.into_values();
+    let mut nodes = backup.last_map()?.nodes.into_values();
     let first = nodes.find(|node| node.state == NodeState::Active);
     first.context("the backup lists no active node. Restore without --in-place")
 }
@@ -41,13 +29,12 @@ pub fn has_backup(store: &Store) -> anyhow::Result<bool> {
     Ok(store.contains(layout::CLUSTER)? || claim::has_data(store)?)
 }
 
-/// Restores the first node. `next` is the store that the restored cluster will back up to.
+/// Restores the first node. `next` is the new location that the restored cluster will back up to, if it moves.
 pub async fn restore(backup: &Backup, options: &Options, dir: &Path, next: Option<Store>) -> anyhow::Result<Outcome> {
     if let Some(next) = next {
         ensure!(
             !has_backup(&next)?,
-            "{next} already contains a backup, and the restored cluster needs its own. Nothing was changed. \
-             Pass an empty location with --backup-to"
+            "{next} already contains a backup. Nothing was changed. Omit --backup-to, or pass an empty location"
         );
     }
     restore_into(backup, options, Target::replace(dir)?).await

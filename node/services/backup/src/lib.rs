@@ -15,6 +15,9 @@
 //!                       ├─ later_orders    prepares for `reapply`, which merges later orders into an event
 //!                       └─ target          the new data directory
 //! fence ────── predecessor   stops a cluster that was replaced; what a restored node does at its first start
+//! generations             where the backup continues after a restore or a takeover
+//! lost_tail               what the old backup has beyond the logs that survived a takeover
+//! leftovers               deletes the gap files and the old data of a recovery
 //! in_place                a restore on the nodes of the backed-up cluster
 //! reader ───── history, entries, read_ahead   a group's restore points and its log
 //! base, scratch           a snapshot in parts; the files that keep a replay's states out of memory
@@ -37,11 +40,14 @@ pub mod encrypted;
 mod entries;
 pub mod fence;
 pub mod gap;
+pub mod generations;
 mod history;
 pub mod in_place;
 mod lag;
 mod later_orders;
 mod layout;
+pub mod leftovers;
+pub mod lost_tail;
 mod metrics;
 mod organisers;
 pub mod playback;

@@ -9,7 +9,7 @@ use onsale_cluster::types::{NodeId, Term};
 use onsale_units::{Message, message};
 
 use crate::layout::{CLUSTER, PROBES};
-use crate::{Backup, Store, claim, in_place};
+use crate::{Backup, Store, claim};
 
 /// An object store's error can quote a whole web page.
 const ERROR_CHARS_MAX: usize = 400;
@@ -72,6 +72,11 @@ pub struct Probe {
 }
 
 impl Probe {
+    /// Tests the generation of the location that the cluster would write to, instead of the location itself.
+    pub fn in_generation_of(self, lineage: &crate::generations::Lineage) -> Result<Probe, ProbeFailure> {
+        Ok(Probe { store: lineage.own_generation(&self.store)?, ..self })
+    }
+
     /// Blocks until the test is over. It writes nothing to a store that holds another cluster's data.
     pub fn run(&self) -> Result<(), ProbeFailure> {
         let store = &self.store;
@@ -90,7 +95,7 @@ impl Probe {
         }
         round_trip(store)?;
         if self.is_in_use {
-            in_place::last_map(&Backup::of(store.clone())?)?;
+            Backup::of(store.clone())?.last_map()?;
         }
         Ok(())
     }

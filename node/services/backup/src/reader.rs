@@ -44,7 +44,7 @@ pub struct Snapshot {
 impl Backup {
     /// Opens a backup that is plain or has a key of its own. See [`Store::at`].
     pub fn open(from: &str) -> anyhow::Result<Backup> {
-        Backup::of(Store::at(from)?)
+        Backup::newest(&Store::at(from)?)
     }
 
     /// Lists the backup in a store.
@@ -155,6 +155,18 @@ impl Backup {
             Ok(Item::Digest { .. }) => None,
             Err(error) => Some(Err(error)),
         }))
+    }
+
+    /// Returns the last cluster map that can be read.
+    pub fn last_map(&self) -> anyhow::Result<Map> {
+        let mut backup = self.clone();
+        loop {
+            match backup.map() {
+                // Leave out the damaged object that caused the error, and try again.
+                Err(error) if backup.exclude(&error) => {}
+                map => return map,
+            }
+        }
     }
 
     /// Returns the newest cluster map.

@@ -1,7 +1,8 @@
 //! Builds one node's data directory from a backup, offline. The backup is only read.
 //!
 //! A `RestoreState` has the state at the restore point, and in its `later_…` fields the state at the end of the backup.
-//! The *gap* lists the changes that were acknowledged in between, so that an operator can reinstate them.
+//! The *gap* lists the changes that were acknowledged in between, which the restore reinstates. The node takes the
+//! remaining steps of the recovery when it starts, and the cluster map records them.
 
 use std::fmt;
 use std::path::{Path, PathBuf};
@@ -9,9 +10,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
-use onsale_cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState};
+use onsale_cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState, add_recovery_notes};
 use onsale_cluster::restore::Contents;
-use onsale_proto::log::v1::{Recovery, RecoveryKind, RecoveryStep};
+use onsale_proto::log::v1::{Recovery, RecoveryKind, RecoveryNote, RecoveryStep};
 
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;
@@ -20,7 +21,7 @@ use crate::fence::predecessor::Predecessor;
 use crate::gap::{self, GAP_FILE};
 use crate::scratch::Scratch;
 use crate::target::Target;
-use crate::{Backup, claim, converge, format_time, later_orders, now_ms, organisers, premature};
+use crate::{Backup, claim, converge, format_time, generations, later_orders, now_ms, organisers, premature};
 
 pub struct Options {
     /// The restore point, or `None` for the latest state.
@@ -31,6 +32,8 @@ pub struct Options {
     pub segment_mib: u64,
     /// Whether that node permanently stops the nodes of the backed-up cluster.
     pub fences: bool,
+    /// Whether the operator reviews the gap and reinstates it. Sales and doors stay closed until then.
+    pub is_reviewed: bool,
 }
 
 impl Default for Options {
@@ -40,6 +43,7 @@ impl Default for Options {
             node: None,
             segment_mib: onsale_cluster::log::Config::default().segment_bytes >> 20,
             fences: false,
+            is_reviewed: false,
         }
     }
 }
@@ -56,8 +60,11 @@ pub struct Restored {
     pub digests: u64,
     /// The nodes that the restored one fences off.
     pub fenced: Vec<ExpelledDir>,
+    pub is_copy: bool,
     /// Whether it is an unfenced copy of an earlier point, whose gap file may be meant for a running cluster.
     pub is_earlier_copy: bool,
+    /// Whether the recovery waits for `orders reinstate`.
+    pub awaits_review: bool,
 }
 
 /// A restore, with the details that the commands need.
@@ -116,7 +123,8 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         let groups = backup.groups.iter();
         let holes = groups.filter_map(|(group, history)| history.describe_hole(*group));
         notes.extend(holes.map(|hole| format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")));
-        state.awaits_reinstatement = target.is_in_place;
+        state.awaits_reinstatement = options.fences;
+        state.reinstates = options.fences && !options.is_reviewed;
         later_orders::keep_log_level(&mut state)?;
         organisers::add_later(&mut state)?;
         later_orders::add_later_events(&mut state, &mut notes)?;
@@ -130,6 +138,9 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         converge::settle_map(&mut state);
     } else {
         notes.extend(converge::settle_restore_point(&mut state)?);
+        if state.reinstates {
+            converge::reinstatement::run(&mut state, &mut report)?;
+        }
         if !report.recordings.is_empty() {
             later_orders::ensure_two_groups(&mut state);
         }
@@ -153,28 +164,11 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         state.map.webhooks.clear();
         state.map.owner_emails.clear();
     }
-    // The location belongs to the original cluster. A copy for testing does not even get its credentials.
+    // The backup continues in a new generation. A copy for testing does not even get its credentials.
     state.map.backup = state.later_map.backup.clone().filter(|_| options.fences);
-    if let Some(settings) = &mut state.map.backup
-        && std::mem::take(&mut settings.is_on)
-    {
-        notes.push("the backup is now OFF: choose a new, empty location under Backup in the console".into());
-    }
     report.notes.extend(notes);
-    let kind = match (options.fences, target.is_in_place) {
-        (false, _) => RecoveryKind::Copy,
-        (true, false) => RecoveryKind::Restore,
-        (true, true) => RecoveryKind::RestoreInPlace,
-    };
-    state.map.begin_recovery(Recovery {
-        kind: kind.into(),
-        started_at_ms: now_ms(),
-        complete_until_ms: complete_ms,
-        restore_point_ms: options.at_ms.unwrap_or(0),
-        old_backup: backup.location(),
-        step: RecoveryStep::Comparing.into(),
-        ..Recovery::default()
-    });
+    let recovery = recovery_record(options, target.is_in_place, &backup, complete_ms, &report);
+    state.map.begin_recovery(recovery);
     let gap = gap::by_channel(
         std::mem::take(&mut report.gap),
         std::mem::take(&mut report.recordings),
@@ -212,9 +206,47 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         gap,
         digests: state.digests,
         fenced,
+        is_copy: !options.fences,
         is_earlier_copy: !options.fences && options.at_ms.is_some(),
+        awaits_review: options.is_reviewed,
     };
     Ok(Outcome { restored, encrypted, set_aside, rejoining })
+}
+
+/// Returns the record from which the restored node continues the recovery.
+fn recovery_record(
+    options: &Options,
+    is_in_place: bool,
+    backup: &Backup,
+    complete_ms: u64,
+    report: &CarriedOver,
+) -> Recovery {
+    let kind = match (options.fences, is_in_place) {
+        (false, _) => RecoveryKind::Copy,
+        (true, false) => RecoveryKind::Restore,
+        (true, true) => RecoveryKind::RestoreInPlace,
+    };
+    let mut recovery = Recovery {
+        kind: kind.into(),
+        started_at_ms: now_ms(),
+        complete_until_ms: complete_ms,
+        restore_point_ms: options.at_ms.unwrap_or(0),
+        old_backup: backup.location(),
+        step: RecoveryStep::Comparing.into(),
+        reinstated_orders: report.reinstated as u64,
+        ..Recovery::default()
+    };
+    if options.is_reviewed {
+        recovery.set_step(RecoveryStep::Reinstating);
+        recovery.obstacle = format!("the restore ran with --review. Run `onsale ctl orders reinstate` with {GAP_FILE}");
+    }
+    let notes = report.notes.iter().map(|text| {
+        let decision = report.decisions.iter().find(|(_, it)| it == text);
+        let needs_action = options.fences && decision.is_some();
+        RecoveryNote { sale_id: decision.map_or(0, |(event, _)| *event), text: text.clone(), needs_action }
+    });
+    add_recovery_notes(&mut recovery, notes);
+    recovery
 }
 
 /// Describes what a restore of the latest state would do with work that only some groups' logs contain.
@@ -244,7 +276,11 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
             let spans = backup.restore_points()?;
             let is_covered = spans.iter().any(|span| span.contains(at_ms));
             let at = format_time(at_ms);
-            ensure!(is_covered, "{at} cannot be restored: the backup covers {}", coverage(backup)?);
+            let hint = match generations::split(&backup.location()).1 {
+                1 => String::new(),
+                number => format!(". Times before the last recovery are in --generation {}", number - 1),
+            };
+            ensure!(is_covered, "{at} cannot be restored: the backup covers {}{hint}", coverage(backup)?);
             let state = RestoreState::at(backup, at_ms).await?;
             // If the log's clock was running behind at `at_ms`, cut at the time that it showed instead.
             match state.facts.provisional_ms(at_ms) {
@@ -334,6 +370,9 @@ impl Restored {
                 count(&[Acknowledged::Released])
             )?;
         }
+        if report.reinstated > 0 {
+            writeln!(f, "later orders reinstated: {}", report.reinstated)?;
+        }
         self.describe_next_steps(f, rejoining)
     }
 
@@ -344,40 +383,41 @@ impl Restored {
             Some(others) => writeln!(f, "next: run the same command on nodes {others:?}, then start all nodes")?,
             None => writeln!(
                 f,
-                "next: start node {} on {dir} with node.peer_address {} and backup.to set to \
-                 a new, empty location\n  start the other nodes on empty directories, with their old \
+                "next: start node {} on {dir} with node.peer_address {}\n  \
+                 start the other nodes on empty directories, with their old \
                  cluster.founders or cluster.join = {:?}",
                 node.id, node.peer_address, node.http_address
             )?,
         }
-        if !self.gap.channels.is_empty() || !self.gap.recordings.is_empty() {
-            let risk = if rejoining.is_some() && !self.gap.recordings.is_empty() {
-                "events with later orders are paused"
-            } else {
-                "seats that were sold later are on sale"
-            };
+        if self.awaits_review {
+            writeln!(f, "  sales and doors stay closed until you run: onsale ctl orders reinstate {dir}/{GAP_FILE}")?;
+        } else if !self.is_copy {
             writeln!(
                 f,
-                "  before partners call: onsale ctl orders reinstate {dir}/{GAP_FILE}\n  \
-                 until then, {risk}, and tickets that were refunded or used later are valid"
+                "  it compares itself with the payment providers, continues the backup, and then sells\n  \
+                 read its report with: onsale ctl recovery show"
             )?;
         }
-        write!(f, "  ask partners for orders and refunds that were acknowledged after {}", self.gap.complete_until)?;
+        write!(
+            f,
+            "  partners and counters that take the money themselves may have sold more after {}",
+            self.gap.complete_until
+        )?;
         if !self.fenced.is_empty() {
             let label = |it: &ExpelledDir| format!("{} ({})", it.node, it.peer_address);
             let mut old: Vec<String> = self.fenced.iter().map(label).collect();
             old.dedup();
             write!(
                 f,
-                "\n  it permanently stops these old nodes when it reaches them: {}\n  old nodes that it cannot reach can sell \
-                 the same seats: keep them switched off until their data directories are empty",
+                "\n  it permanently stops these old nodes: {}\n  one that reaches neither it nor the backup can sell the same \
+                 seats: keep them switched off until their data directories are empty",
                 old.join(", ")
             )?;
         }
         if self.is_earlier_copy {
             write!(
                 f,
-                "\nAll of the above applies to this copy only. After a forced takeover or `nodes recover`, do not start a node on it.\n`orders reinstate` brings only orders into the running cluster. In that cluster, you must also:\n  repeat the lost erasures and changes to settings"
+                "\nAll of the above applies to this copy only. If you reinstate its orders in a running cluster, you must also:\n  repeat the lost erasures and changes to settings"
             )?;
             for step in &report.manual_steps {
                 write!(f, "\n  {step}")?;

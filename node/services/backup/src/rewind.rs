@@ -412,10 +412,18 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
     Some(format!("event {event} is paused. Review it, then run `onsale ctl events resume {event}`"))
 }
 
+/// Pauses an event that is on sale or opens by itself, and returns whether it was.
+pub(crate) fn pause(state: &mut SaleState) -> bool {
+    let sells = state.phase == Phase::Open || opens_by_itself(state);
+    if sells {
+        state.phase = Phase::Paused;
+    }
+    sells
+}
+
 /// Keeps the seats of later orders from being sold again. `resume_reinstated` ends this pause.
 pub(crate) fn pause_until_reinstated(state: &mut SaleState) {
-    if state.phase == Phase::Open || opens_by_itself(state) {
-        state.phase = Phase::Paused;
+    if pause(state) {
         state.note.insert_str(0, AWAITING);
     }
 }

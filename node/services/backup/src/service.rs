@@ -1,15 +1,18 @@
 //! A node's backup, whose destination can change while it runs. `backup.to` in the configuration file always wins.
+//!
+//! After a restore or a forced takeover, the service finds the destination's next generation by itself.
 
 use std::os::unix::fs::MetadataExt as _;
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::{Duration, Instant};
 
 use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_cluster::Cluster;
-use onsale_cluster::types::ROOT_GROUP;
+use onsale_cluster::types::{ROOT_GROUP, Term};
 use prometheus::Registry;
 
+use crate::generations::Lineage;
 use crate::metrics::BackupMetrics;
 pub use crate::probe::Probe;
 use crate::shipping::{Observed, lock};
@@ -21,6 +24,8 @@ use crate::{BackupConfig, ProbeFailure, Shipping, Store, format_time, now_ms};
 pub const LAG_S_MAX: f64 = 20.0;
 /// How long the old destination has to take the last entries.
 const SWITCH_TIMEOUT: Duration = Duration::from_secs(5);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
+const RETRY_INTERVAL: Duration = Duration::from_secs(2);
 
 /// A destination that was entered through the API, with its secrets.
 #[derive(Clone, PartialEq, Eq)]
@@ -43,11 +48,21 @@ enum State {
     Broken(String, Instant),
 }
 
+/// The destination that is switched on.
+#[derive(Clone)]
+struct Location {
+    store: Arc<Store>,
+    keep_days: u32,
+    /// The takeover term whose generation is being shipped to, once that is known.
+    term: Option<Term>,
+}
+
 pub struct BackupService {
     pub config: BackupConfig,
     pub data_dir: PathBuf,
     cluster: Cluster,
     metrics: BackupMetrics,
+    location: Mutex<Option<Location>>,
     state: Mutex<State>,
 }
 
@@ -65,21 +80,76 @@ impl BackupService {
             data_dir: data_dir.canonicalize()?,
             cluster: cluster.clone(),
             metrics: BackupMetrics::new(registry)?,
+            location: Mutex::default(),
             state: Mutex::new(State::Off),
         };
         if let Some(store) = store {
             service.ship_to(store, None)?;
         }
-        Ok(Arc::new(service))
+        let service = Arc::new(service);
+        tokio::spawn(follow_generations(Arc::downgrade(&service)));
+        Ok(service)
     }
 
     /// Starts shipping. Any earlier destination must have been stopped.
     pub fn ship_to(&self, store: Store, keep_days: Option<u32>) -> anyhow::Result<()> {
-        let config = BackupConfig { keep_days: keep_days.unwrap_or(self.config.keep_days), ..self.config.clone() };
-        let shipping = Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
+        let keep_days = keep_days.unwrap_or(self.config.keep_days);
+        // A cluster with its first history needs no request to know its generation.
+        let term = (self.cluster.takeover_term() == 0).then_some(0);
+        let mut location = lock(&self.location);
+        if term.is_some() {
+            self.launch(store.clone(), keep_days)?;
+        }
         self.cluster.set_witness(Some(crate::fence::witness(store.clone())));
+        *location = Some(Location { store: Arc::new(store), keep_days, term });
+        Ok(())
+    }
+
+    fn launch(&self, store: Store, keep_days: u32) -> anyhow::Result<()> {
+        let config = BackupConfig { keep_days, ..self.config.clone() };
+        let shipping = Shipping::launch(&config, store.clone(), &self.cluster, self.metrics.clone())?;
         *lock(&self.state) = State::Running(store, Arc::new(shipping));
         Ok(())
+    }
+
+    /// Ships to the generation of the cluster's current history, if that has changed.
+    async fn find_generation(&self) -> anyhow::Result<()> {
+        let term = self.cluster.takeover_term();
+        let is_known = self.cluster.is_caught_up() && self.cluster.map().fencing.term == term;
+        let Some(wanted) = lock(&self.location).clone().filter(|it| is_known && it.term != Some(term)) else {
+            return Ok(());
+        };
+        let (lineage, store) = (Lineage::of(&self.cluster).await, Arc::clone(&wanted.store));
+        let generation = tokio::task::spawn_blocking(move || lineage.own_generation(&store)).await?;
+        let is_wanted = |it: &Location| Arc::ptr_eq(&it.store, &wanted.store);
+        if !lock(&self.location).as_ref().is_some_and(is_wanted) {
+            return Ok(());
+        }
+        let running = self.store().map(|it| it.to_string());
+        let is_running = generation.as_ref().is_ok_and(|it| running == Some(it.to_string()));
+        if !is_running {
+            self.finish(SWITCH_TIMEOUT).await;
+        }
+        // The destination may have been changed meanwhile.
+        if let Some(location) = lock(&self.location).as_mut().filter(|it| is_wanted(it)) {
+            if !is_running {
+                let launched = generation.and_then(|it| self.launch(it, location.keep_days));
+                launched.inspect_err(|error| self.report_broken(error))?;
+            }
+            location.term = Some(term);
+        }
+        Ok(())
+    }
+
+    /// Returns the destination, above its generations, and the days for which it keeps restore points.
+    pub fn location(&self) -> Option<(Store, u32)> {
+        lock(&self.location).as_ref().map(|it| (Store::clone(&it.store), it.keep_days))
+    }
+
+    /// Returns the generation of the cluster's current history, once it has a restore point.
+    pub fn complete_generation(&self) -> Option<Store> {
+        let is_current = lock(&self.location).as_ref()?.term == Some(self.cluster.takeover_term());
+        self.store().filter(|_| is_current && self.progress().complete_until.is_some())
     }
 
     /// Ships the remaining entries, or gives up after `limit`.
@@ -90,6 +160,7 @@ impl BackupService {
     }
 
     pub async fn stop(&self) {
+        *lock(&self.location) = None;
         self.finish(SWITCH_TIMEOUT).await;
         *lock(&self.state) = State::Off;
         self.cluster.set_witness(None);
@@ -173,5 +244,18 @@ impl BackupService {
 
     fn state(&self) -> State {
         lock(&self.state).clone()
+    }
+}
+
+async fn follow_generations(service: Weak<BackupService>) {
+    let mut last_error = None;
+    while let Some(service) = service.upgrade() {
+        let error = service.find_generation().await.err().map(|it| format!("{it:#}"));
+        drop(service);
+        if error.is_some() && error != last_error {
+            tracing::error!(why = error.as_deref(), "cannot continue the backup yet");
+        }
+        tokio::time::sleep(if error.is_some() { RETRY_INTERVAL } else { POLL_INTERVAL }).await;
+        last_error = error;
     }
 }

@@ -213,8 +213,7 @@ impl Shared {
         let terms = [self.reload_claim(claim)?.term(), self.cluster.takeover_term()];
         anyhow::ensure!(
             terms == [claim.term(); 2],
-            "a site has taken over by force, so nothing more is written to {}. After the \
-             takeover, set backup.to to an empty location",
+            "a site has taken over by force, so nothing more is written to {}",
             self.store
         );
         Ok(())

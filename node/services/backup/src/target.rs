@@ -15,13 +15,16 @@ use onsale_cluster::types::NodeId;
 
 use crate::Store;
 use crate::fence::predecessor::{PREDECESSOR_FILE, Predecessor};
-use crate::gap::GAP_FILE;
+use crate::gap::{GAP_FILE, TAKEOVER_GAP_FILE};
 
 /// The marker directory. The data is built inside it, and moved up when it is complete.
 const UNFINISHED: &str = "restoring";
 
 /// The directories that are built there. A node refuses snapshots without a log, so the log is moved last.
 const PARTS: [&str; 3] = [onsale_cluster::uploads::DIRECTORY, "snapshots", "log"];
+
+/// Precedes the time in the name of the directory that has the old data.
+pub(crate) const SET_ASIDE: &str = "before-restore-";
 
 /// The file that lists the nodes to promote when they join.
 pub(crate) const REJOINING: &str = "rejoining";
@@ -43,6 +46,7 @@ pub const DATA_FILES: &[&str] = &[
     onsale_cluster::uploads::DIRECTORY,
     GAP_FILE,
     REJOINING,
+    TAKEOVER_GAP_FILE,
     PREDECESSOR_FILE,
     // Rebuilt from the restored state.
     "index",
@@ -127,8 +131,13 @@ impl Target {
         if old.is_empty() {
             return Ok(None);
         }
-        let old_dir = self.dir.join(format!("before-restore-{}", crate::now_ms()));
+        let old_dir = self.dir.join(format!("{SET_ASIDE}{}", crate::now_ms()));
         fs::DirBuilder::new().mode(0o700).create(&old_dir)?;
+        // The node deletes it when it is due, also after a restore as root.
+        let owner = fs::metadata(&self.dir)?;
+        if fs::metadata(&old_dir)?.uid() == 0 {
+            lchown(&old_dir, Some(owner.uid()), Some(owner.gid()))?;
+        }
         for name in old {
             fs::rename(self.dir.join(name), old_dir.join(name))?;
         }

@@ -15,6 +15,7 @@ mod merging;
 pub(crate) mod mock_store;
 mod premature;
 mod probe;
+mod recovery;
 mod resolver;
 mod rewind;
 mod uploads;
@@ -280,7 +281,7 @@ fn claim_accepts_a_forced_takeover_only_while_the_store_is_empty() {
     acquire(2_000, true).unwrap();
     assert_fails(acquire(0, false), "does not know");
     for is_unfinished in [true, false] {
-        let advice = "Set backup.to to an empty location on every node";
+        let advice = "continues in a new generation";
         assert_fails(acquire(3_000, is_unfinished), advice);
     }
     assert_eq!(contents(), before);
@@ -303,7 +304,7 @@ fn restore_point_accepts_common_formats() {
     let at_ms = 1_788_250_500_000;
     for text in [
         "2026-09-01T08:15:00Z",
-        "2026-09-01 08:15",
+        "2026-09-01 08:15Z",
         " 2026-09-01 08:15:00 UTC",
         "2026-09-01T10:15+02:00",
         "2026-09-01 10:15:00 +02:00",
@@ -314,7 +315,7 @@ fn restore_point_accepts_common_formats() {
         let parsed = restore_point::parse(text, at_ms + 600_000);
         assert_eq!(parsed, Some(at_ms), "{text}");
     }
-    for text in ["", "10:15", "ago", "2026-09-01 10:15 CEST", "99999999 days ago"] {
+    for text in ["", "10:15", "2026-09-01", "2026-09-01T08:15", "ago", "2026-09-01 10:15 CEST", "99999999 days ago"] {
         assert_eq!(restore_point::parse(text, at_ms), None, "{text}");
     }
 }

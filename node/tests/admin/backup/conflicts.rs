@@ -79,6 +79,9 @@ fn seats_of_conflicting_orders_stay_blocked_until_reinstated() {
     assert_contains(&output, "KEPT: 0:10-10, 0:13-13; NOT KEPT: 0:11-12 blocked");
     assert!(!output.contains("new codes"), "{output}");
     assert_eq!(seat_counts(&local, event), [0, 2, 5]);
+    // A seat that is not kept must not be sold as soon as it is unblocked.
+    assert_eq!(get(&local, &format!("/v1/events/{event}"))["phase"], "paused");
+    operate("resume", &[]);
 
     // Give up the last order, and free the third's seats. It shrinks by one seat, which must not stay blocked.
     lines.pop();

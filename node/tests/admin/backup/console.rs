@@ -61,8 +61,11 @@ fn lost_server_is_restored_from_the_recovery_file_alone() {
     assert_eq!(tickets(&new, event, &order), order["tickets"]);
     assert_contains(&get(&new, "/v1/reports/orders").to_string(), "ada@buyer.example");
 
-    assert_eq!(get(&new, "/v1/backup")["state"], "off");
-    assert_err(set(&new, &path("second")), "before a restore");
+    // The backup has continued by itself, and the same file opens it.
+    sell(&new, event, 2);
+    until_shipped(&new);
+    assert_ok(onsale(&["backup-drill", "--recovery-file", &path("current.json")]), "3 orders restored");
+    set(&new, &path("second")).unwrap();
     set(&new, &path("third")).unwrap();
     until_shipped(&new);
     std::fs::rename(path("third"), path("unmounted")).unwrap();

@@ -59,7 +59,7 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     for outside in [at_ms - 3_600_000, at_ms + 3_600_000] {
         assert_err(spare.restore(from, Some(outside)), "the backup covers");
     }
-    let output = spare.restore(from, Some(at_ms)).unwrap();
+    let output = spare.restore_for_review(from, at_ms).unwrap();
     println!("{verified}{output}");
     assert_contains(&output, "1 events, 3 orders");
     assert_contains(&output, "1 personal data entries erased, 1 keys revoked");
@@ -76,6 +76,12 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     for node in ["node-2", "node-3"] {
         std::fs::remove_dir_all(old.directory().join(node)).unwrap();
     }
+    // Neither the counter nor a door opens before the review has ended.
+    for path in ["counter/holds", "gate/redeem"] {
+        let request = ApiCall::new(&new, "POST", &format!("/v1/events/{event}/{path}")).body("{}");
+        assert_contains(&request.send_to(&new.nodes()[0].http_address).text(), "sales and doors are closed");
+    }
+    open_without_reinstating(&new, event);
     let receipt = erased["erasure"]["receipt"].as_str();
     let receipt = receipt.or(erased["receipt"].as_str()).unwrap();
     assert_err(ctl(&new, &["privacy", "erasure", receipt]), "Erase again");
@@ -99,6 +105,9 @@ fn lost_cluster_is_restored_to_a_point_in_time_and_reinstates_later_orders() {
     for order in &later[..3] {
         assert_eq!(tickets(&new, event, order), order["tickets"]);
     }
+    // The held seat has a ticket, so the event waits for a decision.
+    assert_eq!(get(&new, &format!("/v1/events/{event}"))["phase"], "paused");
+    post(&new, &format!("/v1/events/{event}/resume"), json!({}));
 
     // Grow back to three nodes, which survive a failure and have a valid backup.
     for _ in 0..2 {

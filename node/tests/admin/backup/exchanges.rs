@@ -68,7 +68,7 @@ fn chain_of_exchanges_is_reinstated_in_all_events_or_none() {
     old.kill(0);
 
     let spare = SpareNode::replacing(&old);
-    spare.restore(path_str(store.path()), Some(at_ms)).unwrap();
+    spare.restore_for_review(path_str(store.path()), at_ms).unwrap();
     let (new, full_gap) = (spare.start(), std::fs::read(spare.gap_file()).unwrap());
     let reinstate = || ctl(&new, &["orders", "reinstate", path_str(&spare.gap_file())]);
     // If any one event's line is deleted from the file, the other two are refused.

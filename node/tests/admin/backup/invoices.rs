@@ -70,8 +70,9 @@ fn invoices_never_change_and_a_restore_starts_a_new_series() {
     until_backed_up(&config);
     local.kill(0);
     let spare = SpareNode::replacing(&local);
-    assert_ok(spare.restore(path_str(directory.path()), Some(at_ms)), "kept: 2 later invoices");
+    assert_ok(spare.restore_for_review(path_str(directory.path()), at_ms), "kept: 2 later invoices");
     let local = spare.start();
+    open_without_reinstating(&local, event);
 
     // The invoice that the event has lost is credited first.
     let number = invoice(&local, event, &orders[2], "Again Ltd");

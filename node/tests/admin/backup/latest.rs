@@ -53,8 +53,7 @@ fn latest_state_is_restored_without_manual_steps() {
 #[test]
 fn restore_in_place_needs_one_command_on_each_node() {
     let store = tempfile::tempdir().unwrap();
-    let [before, after] = ["before", "after"].map(|name| store.path().join(name));
-    let config = backup_config(&before);
+    let config = backup_config(store.path());
     let mut local = crate::support::nodes::start(3, config.clone());
     let event = open_event(&local);
     let at = format_time(restore_point());
@@ -66,14 +65,12 @@ fn restore_in_place_needs_one_command_on_each_node() {
         let command = ["restore", "--in-place", "--config", path_str(&file)];
         onsale(&[&command[..], &[path_str(dir)], flags].concat())
     };
-    let flags = ["--backup-to", path_str(&after), "--at", &at];
+    let flags = ["--at", &at];
     for dir in &dirs {
         assert_err(restore(dir, &flags), "Stop the node first");
     }
     (0..3).for_each(|node| local.kill(node));
-    assert_err(restore(&dirs[0], &[]), "--backup-to");
-    let too_early = [&flags[..2], &["--at", "2001-01-01T00:00Z"]].concat();
-    assert_err(restore(&dirs[0], &too_early), "the backup covers");
+    assert_err(restore(&dirs[0], &["--at", "2001-01-01T00:00Z"]), "the backup covers");
     for dir in &dirs {
         for item in std::fs::read_dir(dir).unwrap() {
             let name = item.unwrap().file_name().into_string().unwrap();
@@ -88,15 +85,12 @@ fn restore_in_place_needs_one_command_on_each_node() {
         let groups = local.api().groups().ok()?;
         (groups.len() == 3 && groups.iter().all(|it| it.voters.len() == 3)).then_some(())
     });
-    assert_eq!(get(&local, &format!("/v1/events/{event}"))["phase"], "paused");
-    // `gap.json` lists the orders from after the restore point.
-    let gap = dirs[0].join("gap.json");
-    ctl(&local, &["orders", "reinstate", path_str(&gap)]).unwrap();
+    let report = ctl(&local, &["recovery", "show", "--wait"]).unwrap();
+    assert_contains(&report, "orders reinstated from it: 1");
+    assert_contains(&report, &format!("continues at: {}/generation-2", config.backup.to));
     sell(&local, event, 1);
     assert_eq!(sold(&local, event), 2);
-    until_backed_up(&backup_config(&after));
-    // Restoring from the old backup again would lose the newer sales.
-    let third = store.path().join("third");
-    let stale = ["--from", path_str(&before), "--backup-to", path_str(&third)];
-    assert_err(restore(&dirs[0], &stale), "--accept-data-loss");
+    until_backed_up(&config);
+    // Restoring the old generation again would lose the newer sales.
+    assert_err(restore(&dirs[0], &["--generation", "1"]), "--accept-data-loss");
 }

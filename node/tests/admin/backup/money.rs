@@ -141,8 +141,12 @@ fn gap_lines_without_a_recording_keep_their_prices_and_payments() {
 
     // Only the last order conflicts, because the price rise is lost too. Its seat is blocked ("KEPT") meanwhile.
     let spare = SpareNode::replacing(&old);
-    assert_ok(spare.restore(from, Some(at_ms)), "acknowledged later to Late shop");
+    assert_ok(spare.restore_for_review(from, at_ms), "acknowledged later to Late shop");
     let (new, gap) = (spare.start(), spare.gap_file());
+    // Such lines are entered as purchases, so their events must be on sale.
+    for event in [event, paid_late] {
+        post(&new, &format!("/v1/events/{event}/resume"), json!({}));
+    }
     spare.edit_gap(|gap| drop(gap.as_object_mut().unwrap().remove("recordings")));
     let output = ctl(&new, &["orders", "reinstate", path_str(&gap)]).unwrap_err();
     assert_contains(&output, "it cost 4000 EUR in minor units, and would cost 3000 EUR now");

@@ -42,13 +42,11 @@ fn refunds_prices_scans_and_open_payments_are_reinstated_with_providers_enabled(
     old.kill(0);
     pay(&paid_in_the_outage);
 
-    // Restore to the earlier time. Reinstating then brings back the four orders, and a repeat changes nothing.
+    // Restore to the earlier time. That brings back the four orders, and the gap file then changes nothing.
     let spare = SpareNode::replacing(&old);
     assert_ok(spare.restore(path_str(store.path()), Some(at_ms)), "loses these later changes: price list");
     let new = spare.start();
-    assert_ok(reinstate(&new, &spare, &["--dry-run"]), "4 would be reinstated");
-    assert_eq!(sold(&new, event), 0);
-    assert_ok(reinstate(&new, &spare, &[]), "4 reinstated");
+    assert_eq!(get(&new, "/v1/recovery")["recovery"]["step"], "done");
     until("the open payment completes", || (sold(&new, event) == 3).then_some(()));
     assert_ok(reinstate(&new, &spare, &[]), "0 reinstated, 4 already applied");
 
@@ -83,13 +81,16 @@ fn deleted_lines_and_an_early_buyer_change_no_code() {
     old.kill(0);
 
     let spare = SpareNode::replacing(&old);
-    spare.restore(path_str(store.path()), Some(at_ms)).unwrap();
+    spare.restore_for_review(path_str(store.path()), at_ms).unwrap();
     spare.edit_gap(|gap| {
         let mistakes = [&cancelled_by_mistake["order_id"], &sold_by_mistake["order_id"]];
         let lines = gap["channels"][0]["lines"].as_array_mut().unwrap();
         lines.retain(|line| !mistakes.contains(&&line["what"]["order_id"]));
     });
     let new = spare.start();
+    assert_ok(reinstate(&new, &spare, &["--dry-run"]), "2 would be reinstated");
+    assert_eq!(sold(&new, event), 1);
+    open_without_reinstating(&new, event);
     // A new sale takes the order number of `overtaken`. Ticket codes contain that number, so it needs new codes.
     let early = sell(&new, event, 50);
     let output = reinstate(&new, &spare, &[]).unwrap_err();

@@ -607,7 +607,7 @@ impl Route {
             (_, "/v1/mail-server/test") => {
                 json!({ "server": Smtp::start().settings(), "to": "eve@opera.example" })
             }
-            (_, "/v1/shedding") => json!({}),
+            (_, "/v1/recovery/continue" | "/v1/shedding") => json!({}),
             (_, "/v1/breakers") => json!({ "name": "post:mail" }),
             (_, "/v1/feature-flags") => json!({ "name": "shop-cart", "tolerance": 100 }),
             (_, "/v1/groups/{group_id}/transfer") => json!({ "to": 1 }),

@@ -112,6 +112,12 @@ email-problem_transactions_stuck-title = Work between events is stuck
 email-problem_transactions_stuck-cause = An exchange, season ticket, import or shared change on { $nodes } has been waiting for over five minutes. Its seats stay reserved until it ends.
 email-problem_transactions_stuck-remedy = Run `onsale ctl transactions list` to see which event it waits for. The work continues by itself once that event is available.
 
+email-problem_recovery_waiting-title = Sales are closed after a restore or a takeover
+email-problem_recovery_waiting-cause = The recovery cannot continue by itself. Nobody can buy a ticket or be admitted until it does.
+email-problem_recovery_waiting-remedy = Run `onsale ctl recovery show`, which says what it waits for.
+email-problem_recovery_decisions-title = A recovery has left decisions to you
+email-problem_recovery_decisions-cause = After a restore or a takeover, some changes or payments have no single right answer. Some events may be paused.
+email-problem_recovery_decisions-remedy = Read the report under Backup in the console or with `onsale ctl recovery show`, deal with each decision, and acknowledge it.
 email-problem_discrepancies-title = Events disagree about an order
 email-problem_discrepancies-cause = After a loss of data, some work between events on { $nodes } could not be completed. A buyer may have too many tickets, or too few.
 email-problem_discrepancies-remedy = Run `onsale ctl transactions list`, correct the orders that it names, and then dismiss each discrepancy.

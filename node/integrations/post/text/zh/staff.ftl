@@ -110,6 +110,12 @@ email-problem_transactions_stuck-title = 跨活动的操作停滞
 email-problem_transactions_stuck-cause = { $nodes } 上的换票、套票、导入或共享设置的更改已等待超过五分钟。在其结束之前，相关座位保持预留。
 email-problem_transactions_stuck-remedy = 请运行 `onsale ctl transactions list` 查看它在等待哪个活动。该活动恢复可用后，操作会自动继续。
 
+email-problem_recovery_waiting-title = 恢复或接管后售票仍未开放
+email-problem_recovery_waiting-cause = 恢复无法自行继续。在此之前，任何人都无法购票或入场。
+email-problem_recovery_waiting-remedy = 请运行 `onsale ctl recovery show`，查看它在等待什么。
+email-problem_recovery_decisions-title = 恢复后有事项需要您决定
+email-problem_recovery_decisions-cause = 恢复或接管后，部分更改或付款没有唯一正确的处理方式，部分活动可能已暂停。
+email-problem_recovery_decisions-remedy = 请在控制台的“备份”页面或通过 `onsale ctl recovery show` 查看报告，逐项处理后确认。
 email-problem_discrepancies-title = 活动之间的订单不一致
 email-problem_discrepancies-cause = 数据丢失后，{ $nodes } 上的部分跨活动操作无法完成。购票人的门票可能多出或缺少。
 email-problem_discrepancies-remedy = 请运行 `onsale ctl transactions list`，更正其中列出的订单，然后逐条清除不一致记录。

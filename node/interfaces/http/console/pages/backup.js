@@ -5,6 +5,7 @@ import { action, form, formDialog, notify, submit } from "../ask.js";
 import { callout, panel, saveFile, segmented } from "../components.js";
 import { bar, button, check, figures, fill, h, input, mutedText, refill, values } from "../dom.js";
 import { repeat } from "../live.js";
+import { recoveryReport } from "../recovery_report.js";
 import { browserZone, detail, t, timeElement } from "../text.js";
 
 /** @type {Record<string, string>} */
@@ -165,9 +166,12 @@ function destinationPanel({ destination: old, state }, reload) {
 export async function open(page) {
   const { may, signal, reload } = page;
   const status = await get("/v1/backup", signal);
-  const [steps, live] = [h("div"), h("div", { class: "stack" })];
+  const [report, steps, live] = [h("div"), h("div"), h("div", { class: "stack" })];
   await repeat(signal, 2000, async () => {
     const now = await get("/v1/backup", signal);
+    const { recovery } = await get("/v1/recovery", signal);
+    report.hidden = !recovery;
+    refill(report, recovery ?? {}, () => recovery && recoveryReport(recovery, page));
     refill(live, now, () => progress(now));
     steps.hidden = !now.blocks_sales;
     refill(steps, [now.state, now.is_on_data_disk, now.needs_recovery_file], () => firstSalePanel(now, page));
@@ -179,6 +183,7 @@ export async function open(page) {
   return h(
     "div",
     { class: "narrow stack" },
+    report,
     status.blocks_sales && steps,
     panel({ title: t("backup.status"), icon: "clock", actions: mayChange && isOn && test }, live),
     mayChange && isOn && recoveryPanel(status, reload),

@@ -12,6 +12,7 @@ use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
+use onsale_backup::generations::Lineage;
 use onsale_backup::service::{BackupService, Destination};
 use onsale_backup::{BackupConfig, Plaintext, ProbeFailure};
 use onsale_cluster::map::MapRejection;
@@ -80,6 +81,10 @@ impl Admin {
 
     fn backup_in_file(&self) -> Option<&BackupConfig> {
         self.backup.service.get().map(|it| &it.config).filter(|it| it.is_on())
+    }
+
+    pub(super) fn backup_service(&self) -> Option<Arc<BackupService>> {
+        self.backup.service.get().cloned()
     }
 
     pub(crate) fn has_backup(&self) -> bool {
@@ -199,11 +204,12 @@ impl Admin {
     ) -> Result<(), ProbeFailure> {
         let store = stored::open(destination, &service.config.private_hosts(&self.parts.settings.allow_private))?;
         let (probe, settings) = (service.probe(store, false).await, destination.settings.clone());
+        let lineage = Lineage::of(&self.parts.cluster).await;
         run_probe(move || {
             if !settings.is_bucket() && service.is_in_data_dir(&settings.location) {
                 return Err(ProbeFailure { cause: "invalid", detail: message!("backup.inside") });
             }
-            probe.run()
+            probe.in_generation_of(&lineage)?.run()
         })
         .await
     }

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_actors::moves::MoveFailure;
+use onsale_actors::moves::{MoveFailure, Rewrite};
 use onsale_api::operation::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::Reapply;
@@ -38,7 +38,6 @@ impl Admin {
             return Ok(view(report));
         }
 
-        let to = target(&self.map(), event_id)?;
         let (sender, report) = oneshot::channel();
         // The event may have changed since the first merge.
         let rewrite = move |image: &SaleImage| {
@@ -48,14 +47,19 @@ impl Admin {
             drop(sender.send(report));
             Ok(sale)
         };
-        let (mover, sale_id) = (&self.parts.mover, SaleId(event_id));
-        let result = mover.rewrite_sale(sale_id, to, Box::new(rewrite)).await;
-        result.map_err(|failure| match failure {
+        self.rewrite_event(event_id, Box::new(rewrite)).await?;
+        Ok(view(report.await.map_err(|_| interrupted())?))
+    }
+
+    /// Replaces the state of an event that this node leads, by moving it to another group.
+    pub(super) async fn rewrite_event(&self, event_id: u64, rewrite: Rewrite) -> Answer<()> {
+        let to = target(&self.map(), event_id)?;
+        let result = self.parts.mover.rewrite_sale(SaleId(event_id), to, rewrite).await;
+        result.map(drop).map_err(|failure| match failure {
             // Leaders are rebalanced just after a restore. Nothing has changed, so the caller can retry.
             MoveFailure::Undone(cause) if cause.contains("no longer leads") => no_leader(),
             failure => self.move_failed(event_id, failure),
-        })?;
-        Ok(view(report.await.map_err(|_| interrupted())?))
+        })
     }
 }
 

@@ -35,6 +35,23 @@ impl Admin {
         list
     }
 
+    /// Returns whether all readable actors have run the resolver since the last takeover, and wait for no peer.
+    pub(super) async fn has_resolved(&self) -> bool {
+        let term = self.map().fencing.term;
+        for actor in self.created_actors() {
+            let Some(replica) = self.router().assigned_actor(SaleId(actor)) else {
+                continue;
+            };
+            let read =
+                move |sale: &Sale, now_ms| sale.due_resolution(term, now_ms).is_none() && sale.protocol().is_idle();
+            let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(true));
+            if matches!(timeout(READ_TIMEOUT, found).await, Ok(Ok(false))) {
+                return false;
+            }
+        }
+        true
+    }
+
     async fn read_transactions(&self, actor: SaleId) -> Option<TransactionList> {
         let read = move |sale: &Sale, now_ms| {
             let pending = sale.pending_work(actor).take(ITEMS_MAX);

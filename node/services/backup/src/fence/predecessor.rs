@@ -16,9 +16,9 @@ use onsale_cluster::witness::{DataDirs, Succession};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::{ATTEMPTS_MAX, Chain, generations, on_thread};
+use super::{ATTEMPTS_MAX, Chain, on_thread};
 use crate::layout::HEADS;
-use crate::{BackupConfig, Store, claim, now_ms};
+use crate::{BackupConfig, Store, claim, generations, now_ms};
 
 pub(crate) const PREDECESSOR_FILE: &str = "predecessor.json";
 
@@ -59,9 +59,7 @@ impl Predecessor {
     /// Reads what the first start compares the store with. `restored` is the generation that is being restored.
     pub(crate) fn observe(restored: &Store, is_in_place: bool) -> anyhow::Result<Predecessor> {
         let mut address = restored.address()?;
-        if let Some((location, _)) = address.to.rsplit_once('/').filter(|it| generations::number_of(it.1).is_some()) {
-            address.to = location.to_owned();
-        }
+        address.to = generations::split(&address.to).0.to_owned();
         let store = Store::open(&address)?;
         Ok(Predecessor {
             dirs: claim::incarnations(restored)?,
@@ -157,7 +155,7 @@ impl Predecessor {
 
 fn read_heads(store: &Store) -> anyhow::Result<Heads> {
     let mut heads = Heads::new();
-    for (number, generation) in generations::all(store)?.iter().enumerate() {
+    for (number, generation) in generations::all(store)? {
         for (node, _) in generation.list(HEADS)? {
             let bytes = generation.get_plain(&format!("{HEADS}/{node}"))?.unwrap_or_default();
             heads.insert(format!("{number}/{node}"), xxh3_64(&bytes));

@@ -42,7 +42,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone with the policy.
         checkout_terms: _,
         // Revisions are undone, and reinstated with the orders. Closed and cancelled sections stay off sale.
-        plan,
+        plan: _,
         // Undone with their payments.
         exchange_requests: _,
         // Undone with the policy, whose rule lists the change.
@@ -71,10 +71,6 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
     let mut later_holders = last.holders.records.iter().skip(holders.records.len());
     let has_override = later_holders.any(|it| it.is_override);
     undone.record_if_changed("holders of accounts", has_override);
-    undone.list_and_pause("seating plan", plan.revisions != last.plan.revisions);
-    let cancelled = |plan: &PlanState| plan.sections(SectionStatus::Cancelled).count();
-    let has_more = cancelled(&last.plan) > cancelled(plan);
-    undone.record_if_changed("cancellation of sections, which are closed", has_more);
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
     if let Some(later) = &last.memberships {
         let own = Arc::make_mut(memberships.get_or_insert_default());
@@ -82,11 +78,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         undone.list_and_pause("membership terms", own.plan != later.plan);
     }
     if let Some(later) = &last.gift_cards {
-        let own = Arc::make_mut(gift_cards.get_or_insert_default());
-        own.keep_later(later);
-        // Their holders cannot pay until they are reinstated.
-        let [before, after] = [&*own, &**later].map(|it| it.entries().filter(|(id, _)| id.0 == OrderId(0)).count());
-        undone.list_and_pause("converted or imported gift cards", after > before);
+        Arc::make_mut(gift_cards.get_or_insert_default()).keep_later(later);
     }
     let has_new_period = renewals.offers.period != last.renewals.offers.period;
     undone.list_and_pause("season ticket renewals", has_new_period);
@@ -94,6 +86,19 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         (Some(base), Some(last)) => rewind_organiser(Arc::make_mut(base), last),
         _ => Vec::new(),
     }
+}
+
+/// Lists the changes that only a reinstatement brings back, and without which an event must not sell.
+pub(crate) fn compare_reinstated(base: &Extensions, last: &Extensions, undone: &mut UndoneChanges) {
+    undone.list_and_pause("seating plan", base.plan.revisions != last.plan.revisions);
+    let [before, after] = [base, last].map(|it| it.plan.sections(SectionStatus::Cancelled).count());
+    undone.record_if_changed("cancellation of sections, which are closed", after > before);
+    // Their holders cannot pay until they are reinstated.
+    let [before, after] = [base, last].map(|it| {
+        let entries = it.gift_cards.iter().flat_map(|cards| cards.entries());
+        entries.filter(|(id, _)| id.0 == OrderId(0)).count()
+    });
+    undone.list_and_pause("converted or imported gift cards", after > before);
 }
 
 /// Closes the sections that were closed or cancelled after the restore point.

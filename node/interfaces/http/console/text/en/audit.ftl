@@ -121,6 +121,7 @@ console-audit-action-profile = Organiser's profile
 console-audit-action-queue = Waiting room
 console-audit-action-queue-removals = Visitors removed from the queue
 console-audit-action-reapply = Later orders restored
+console-audit-action-recovery = Recovery
 console-audit-action-rehearsal = Visitors simulated
 console-audit-action-reinstatements = Orders reinstated
 console-audit-action-release = Sale unfrozen

@@ -121,6 +121,7 @@ console-audit-action-profile = 主办方资料
 console-audit-action-queue = 排队室
 console-audit-action-queue-removals = 移出排队访客
 console-audit-action-reapply = 恢复后续订单
+console-audit-action-recovery = 恢复
 console-audit-action-rehearsal = 模拟访客
 console-audit-action-reinstatements = 恢复订单
 console-audit-action-release = 解冻销售

@@ -56,6 +56,9 @@ impl Admin {
             } else if self.needs_recovery_file() {
                 findings.push(finding(Kind::NO_RECOVERY_FILE, String::new()));
             }
+            let (is_waiting, has_decisions) = self.recovery_problems();
+            findings.extend(is_waiting.then(|| finding(Kind::RECOVERY_WAITING, String::new())));
+            findings.extend(has_decisions.then(|| finding(Kind::RECOVERY_DECISIONS, String::new())));
             if !self.has_backup() {
                 findings.push(finding(Kind::NO_BACKUP, String::new()));
             }

@@ -1,0 +1,95 @@
+//! Brings the later orders back into a point-in-time restore, before its data directory is written.
+//!
+//! It makes the same merges as `orders reinstate`. Nothing has been sold meanwhile, so conflicts are rare.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use onsale_api::gap::Recorded;
+use onsale_api::text::id_text;
+use onsale_domain::Sale;
+use onsale_domain::ids::{OrderId, SaleId};
+
+use super::events::Events;
+use super::resolver;
+use crate::carry_over::{CarriedOver, cancel_sections};
+use crate::cut::RestoreState;
+use crate::gap::GAP_FILE;
+use crate::reapply::{Choices, Recording};
+use crate::rewind;
+
+/// The orders in conflict, each with the event that has refused it.
+type Refused = BTreeMap<u128, u64>;
+
+/// Merges all recordings, cancels the sections that were cancelled later, and runs the resolver. An event with a
+/// conflict stays paused.
+pub(crate) fn run(restore: &mut RestoreState, report: &mut CarriedOver) -> anyhow::Result<()> {
+    let mut refused = Refused::new();
+    // An exchange or a season ticket comes back in all of its events or in none, so a new conflict starts it over.
+    let (mut events, conflicts) = loop {
+        let (mut events, mut conflicts, known) = (Events::new(&restore.groups), BTreeMap::new(), refused.len());
+        report.reinstated = 0;
+        for recorded in &report.recordings {
+            let (count, conflict) = merge(&mut events, recorded, &mut refused)?;
+            report.reinstated += count;
+            conflicts.extend(conflict.map(|it| (recorded.event_id, it)));
+        }
+        if refused.len() == known {
+            break (events, conflicts);
+        }
+    };
+    for (event, sections) in restore.cancelled_sections.iter().filter(|(it, _)| !conflicts.contains_key(it)) {
+        if let Some(sale) = events.get_mut(SaleId(*event))? {
+            cancel_sections(sale, sections);
+        }
+    }
+    if !report.recordings.is_empty() {
+        report.notes.extend(resolver::run(&mut events, 0, crate::now_ms())?);
+    }
+    events.into_changed().store(&mut restore.groups)?;
+    for (event, reason) in conflicts {
+        report.leave_to_operator(
+            event,
+            format!(
+                "event {event} stays paused, because not all of its later orders came back: {reason}. Run `onsale ctl \
+                 orders reinstate` with {GAP_FILE} to list them"
+            ),
+        );
+    }
+    Ok(())
+}
+
+/// Returns the number of orders that have changed, and the first conflict.
+fn merge(
+    events: &mut Events<'_>,
+    recorded: &Recorded,
+    refused: &mut Refused,
+) -> anyhow::Result<(usize, Option<String>)> {
+    let (event, recording) = (recorded.event_id, Recording::decode(&recorded.recording)?);
+    let skipped = BTreeSet::from_iter(refused.iter().filter(|(_, by)| **by != event).map(|(id, _)| *id));
+    let dependent = skipped.iter().map(|id| id_text(*id)).find(|id| recorded.ids.contains(id));
+    let Some(sale) = events.get_mut(SaleId(event))? else {
+        return Ok((0, Some("it is frozen".into())));
+    };
+    let choices = Choices { skipped, allows_new_codes: false };
+    let (merged, report) = match recording.merge(&sale.export(), &choices, crate::now_ms()) {
+        Ok(merged) => merged,
+        Err(error) => {
+            for id in recording.ids().into_iter().filter(|id| recorded.ids.contains(&id_text(*id))) {
+                refused.entry(id).or_insert(event);
+            }
+            return Ok((0, Some(format!("{error:#}"))));
+        }
+    };
+    for id in report.unfit.keys() {
+        refused.entry(id.0).or_insert(event);
+    }
+    *sale = merged;
+    let own = report.unfit.iter().next().map(|(id, reason)| format!("order {}: {reason}", id_text(id.0)));
+    let conflict = own.or_else(|| Some(format!("order {} has a conflict in another event", dependent?)));
+    if conflict.is_some() {
+        let mut state = sale.export();
+        rewind::pause_until_reinstated(&mut state);
+        *sale = Sale::restore(state)?;
+    }
+    Ok((report.changed.iter().filter(|id| **id != OrderId(0)).count(), conflict))
+}

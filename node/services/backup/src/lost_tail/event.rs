@@ -1,0 +1,146 @@
+//! Repairs one actor with what it did in the lost tail. Repeating a repair changes nothing.
+//!
+//! Orders, cancellations, erasures and withdrawals of consent come back. Other changes are listed, and pause the event
+//! if they may have taken something off sale.
+
+use onsale_api::text::id_text;
+use onsale_cluster::map::UndoneChanges;
+use onsale_domain::Sale;
+use onsale_domain::after_sale::EventStatus;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::outcome::Outcome;
+use onsale_domain::plan::SectionStatus;
+use onsale_domain::state::SaleState;
+use onsale_domain::vault::ENVELOPES_PER_COMMAND_MAX;
+use onsale_proto::log::v1::RecoveryNote;
+
+use crate::carry_over::{apply, cancel_sections, erased_envelopes};
+use crate::gap::TAKEOVER_GAP_FILE;
+use crate::reapply::{Choices, Recording};
+use crate::rewind;
+
+/// An actor at the last entry that the survivors share with the backup, and at the end of the backup.
+pub struct LostChanges {
+    pub(super) id: u64,
+    pub(super) base: Option<Sale>,
+    pub(super) last: Option<Sale>,
+    pub(super) withdrawals: Vec<Service>,
+    /// A part of its group's tail is missing from the backup too.
+    pub(super) is_incomplete: bool,
+}
+
+pub struct Repair {
+    /// The repaired event, unless it needs no change.
+    pub sale: Option<Sale>,
+    /// The number of orders that come back or change.
+    pub orders: usize,
+    /// Some orders are left to `orders reinstate`.
+    pub has_conflicts: bool,
+    pub notes: Vec<RecoveryNote>,
+}
+
+impl LostChanges {
+    /// Returns the lost erasures and withdrawals of consent. They go through the log, which makes nodes scrub their files.
+    pub fn erasures(&self) -> Vec<Service> {
+        let states = self.base.as_ref().zip(self.last.as_ref());
+        let numbers = Vec::from_iter(states.into_iter().flat_map(|(base, last)| erased_envelopes(base, Some(last))));
+        let chunks = numbers.chunks(ENVELOPES_PER_COMMAND_MAX);
+        chunks.map(|it| Service::EraseEnvelopes { numbers: it.to_vec() }).chain(self.withdrawals.clone()).collect()
+    }
+
+    /// Returns whether `repair` applies. The resolver repairs an organiser.
+    pub fn is_event(&self) -> bool {
+        !SaleId(self.id).is_organiser()
+    }
+
+    pub fn repair(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
+        let (event, mut sale) = (self.id, Sale::restore(current.clone())?);
+        let (mut undone, mut conflict, mut notes) = (UndoneChanges::default(), None, Vec::new());
+        let mut note = |text, needs_action| notes.push(RecoveryNote { sale_id: event, text, needs_action });
+        let (mut is_changed, mut orders) = (false, 0);
+        match (&self.base, &self.last) {
+            (Some(base), Some(last)) => {
+                // The lost tickets were signed with it.
+                if let Some(secret) = last.ticket_secret().filter(|_| sale.ticket_secret().is_none()) {
+                    is_changed |= is_done(&mut sale, Command::SetTicketSecret { secret });
+                }
+                match merge(base, last, &mut sale, now_ms) {
+                    Ok(merged) => (is_changed, orders, conflict) = (is_changed | merged.0, merged.1, merged.2),
+                    Err(error) => conflict = Some(format!("{error:#}")),
+                }
+                if orders > 0 {
+                    note(format!("event {event}: {orders} orders came back from the backup, or changed"), false);
+                }
+                // A cancellation refunds every order, so it must not run before those that were refunded are back.
+                if conflict.is_none() && repeat_cancellations(&mut sale, last) {
+                    is_changed = true;
+                    note(format!("event {event}: its lost cancellation was repeated"), false);
+                }
+                let (mut state, last) = (sale.export(), last.export());
+                rewind::compare_event(&mut state, &last, &mut undone);
+                rewind::extensions::compare_reinstated(&state.extensions, &last.extensions, &mut undone);
+                undone
+                    .list_and_pause("closed sections", state.extensions.plan.statuses != last.extensions.plan.statuses);
+                rewind::extensions::rewind(&mut state.extensions, &last.extensions, &mut undone);
+            }
+            (Some(_), None) => undone.list_and_pause("deletion, or a move to another group", true),
+            (None, _) => conflict = Some("it was created or moved in the lost period".into()),
+        }
+        undone.list_and_pause("any that are missing from the backup", self.is_incomplete);
+
+        let mut state = sale.export();
+        let before = state.phase;
+        if undone.needs_pause {
+            rewind::pause(&mut state);
+        } else if conflict.is_some() {
+            rewind::pause_until_reinstated(&mut state);
+        }
+        if state.phase != before {
+            state.revision.0 += 1;
+            (sale, is_changed) = (Sale::restore(state)?, true);
+        }
+        let lost = if undone.changes.is_empty() { "a pause".into() } else { undone.changes.join(", ") };
+        if undone.needs_pause {
+            let advice = format!("Repeat those that you still want, then run `onsale ctl events resume {event}`");
+            note(format!("event {event} is off sale, because it has lost these changes: {lost}. {advice}"), true);
+        } else if !undone.changes.is_empty() {
+            note(format!("event {event} has lost these changes: {lost}"), false);
+        }
+        if let Some(reason) = &conflict {
+            let advice = format!("Run `onsale ctl orders reinstate` with {TAKEOVER_GAP_FILE}");
+            note(
+                format!("event {event} is off sale, because not all of its orders came back: {reason}. {advice}"),
+                true,
+            );
+        }
+        Ok(Repair { sale: is_changed.then_some(sale), orders, has_conflicts: conflict.is_some(), notes })
+    }
+}
+
+/// Returns whether the event has changed, the number of orders that have, and the first conflict.
+fn merge(base: &Sale, last: &Sale, sale: &mut Sale, now_ms: u64) -> anyhow::Result<(bool, usize, Option<String>)> {
+    let Some(recording) = Recording::new(base.export(), last.export()) else {
+        anyhow::bail!("its test orders were deleted in the lost period");
+    };
+    if !recording.has_changes() {
+        return Ok((false, 0, None));
+    }
+    let (merged, report) = recording.merge(&sale.export(), &Choices::default(), now_ms)?;
+    *sale = merged;
+    let conflict = report.unfit.iter().next().map(|(id, reason)| format!("order {}: {reason}", id_text(id.0)));
+    Ok((!report.changes_nothing(), report.changed.iter().filter(|id| **id != OrderId(0)).count(), conflict))
+}
+
+/// Cancels the event, or the sections, that `last` shows as cancelled. Returns whether that has changed anything.
+fn repeat_cancellations(sale: &mut Sale, last: &Sale) -> bool {
+    let sections = Vec::from_iter(last.extensions().plan.sections(SectionStatus::Cancelled));
+    let has_cancelled_sections = cancel_sections(sale, &sections);
+    let [is_cancelled, was_cancelled] =
+        [&*sale, last].map(|it| it.after_sale_header().status == EventStatus::Cancelled);
+    (was_cancelled && !is_cancelled && is_done(sale, Service::CancelEvent.into())) || has_cancelled_sections
+}
+
+fn is_done(sale: &mut Sale, command: Command<'_>) -> bool {
+    matches!(apply(sale, PartnerId(0), command), Outcome::Done(_))
+}
