@@ -80,7 +80,7 @@ impl Operator {
                 ("checked refunds", is_checked && purchase.refund.is_certain()),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
                 ("excused: orders lost or refunded in the last seconds", !purchase.lost_tickets.is_empty()),
-                ("excused: payments lost in the last seconds", purchase.is_payment_lost),
+                ("checked payments that were lost in the last seconds", purchase.is_payment_lost),
                 ("excused: season tickets cut by a forced takeover", purchase.may_be_partial),
             ] {
                 *tally.entry(label.into()).or_default() += usize::from(applies);
@@ -183,12 +183,12 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     for purchase in purchases {
         let name = purchase.reference();
         let rows = statement.iter().filter(|row| row.payment == name);
-        if purchase.is_payment_lost || purchase.may_be_partial {
+        if purchase.may_be_partial {
             // The ledger may not know this money, which operators then reconcile by hand. Expect only the rows that a
             // late webhook has added to its movements.
             let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
             at_provider -= unknown.map(|row| row.amount).sum::<i64>();
-        } else if purchase.payment == Fact::No {
+        } else if purchase.payment == Fact::No && !purchase.is_payment_lost {
             at_shop += purchase.value();
         } else {
             let net: i64 = rows.map(|row| row.amount).sum();

@@ -1,9 +1,12 @@
-//! The disaster-recovery procedures, which may lose the last few seconds of writes. They follow
-//! `backup-and-restore.md`, `membership.md` and `standby-site.md` in `docs/operator/`.
+//! The disaster-recovery procedures, which may lose the last few seconds of writes. Each is the one command of
+//! `docs/operator/backup-and-restore.md`. The operator then only makes the decisions that the report leaves.
 //!
 //! Each one determines the time before which every write must survive, and kills the nodes during a burst of purchases.
 
+use std::path::Path;
+
 use anyhow::{Context as _, Result, ensure};
+use onsale_api::recovery::{LastRecovery, RecoveryStep};
 use onsale_api::text::time_text;
 use onsale_backup::{Backup, Store};
 use rand::RngExt as _;
@@ -58,7 +61,7 @@ impl Operator {
         }
         let from = backup.to_string_lossy();
         if point.is_none() && self.sometimes(0.3, "backups with a damaged head") {
-            std::fs::write(backup.join(format!("heads/{target}")), "")?;
+            std::fs::write(Path::new(&open_backup(&self.fleet)?.location()).join(format!("heads/{target}")), "")?;
         } else {
             self.fleet.run(&[
                 "verify-backup",
@@ -70,11 +73,9 @@ impl Operator {
         }
 
         // Restore either every node in place, or one empty node from which the cluster grows again.
-        self.fleet.next_backup();
-        let to = self.fleet.backup_dir().display().to_string();
         let mut command = vec!["restore"];
         if self.sometimes(0.6, "restores in place") {
-            command.extend(["--in-place", "--backup-to", &to]);
+            command.push("--in-place");
             self.fleet.members = std::mem::take(&mut lost);
         } else {
             command.extend(["--from", &from]);
@@ -95,27 +96,41 @@ impl Operator {
         for node in self.fleet.members.clone() {
             self.fleet.start(node)?;
         }
-        self.fleet.await_redundancy()?;
+        if self.sometimes(0.3, "crashes during a recovery") {
+            self.crash_member()?;
+        }
         if let Some((_, state)) = point {
-            self.reinstate(&output)?;
             self.staff.allow_listed(state, &output);
         }
         self.reopen(&lost)
     }
 
-    /// Reinstates the orders placed after the restore point, and resumes the sales that the restore paused for review.
-    fn reinstate(&mut self, output: &str) -> Result<()> {
-        let nodes = self.fleet.members.iter();
-        let mut files = nodes.map(|node| self.fleet.data_dir(*node).join("gap.json"));
-        let gap = files.find(|it| it.exists()).context("no gap.json")?;
-        self.ctl(&format!("orders reinstate '{}'", gap.display()))?;
+    /// Kills a member at some point of its start or of the recovery, and starts it again.
+    fn crash_member(&mut self) -> Result<()> {
+        let victim = self.any_member();
+        self.pause(4_000);
+        self.fleet.kill(victim);
+        self.fleet.start(victim)
+    }
+
+    /// Waits for the end of the recovery, and resumes the sales that it has left to a person.
+    fn read_report(&mut self) -> Result<()> {
+        let report = self.fleet.retry_until("the recovery has finished", |fleet| {
+            let LastRecovery { recovery } = fleet.network.get(fleet.members[0], "/v1/recovery")?;
+            let report = recovery.context("the cluster has no record of a recovery")?;
+            ensure!(report.step == RecoveryStep::Done, "{report:?}");
+            Ok(report)
+        })?;
+        self.fleet.log(&format!("{report:?}"));
+        ensure!(report.new_backup.is_some(), "the backup has not continued: {report:?}");
+        *self.tally.entry("orders reinstated by a recovery".into()).or_default() += report.reinstated_orders as usize;
         for event in self.staff.open_events() {
             let resume = format!("events resume {event}");
-            if output.contains(&resume) {
+            if report.decisions.iter().any(|it| it.text.contains(&resume)) {
                 self.ctl(&resume)?;
             }
         }
-        Ok(())
+        self.ctl("recovery acknowledge").map(drop)
     }
 
     /// Loses two of the three nodes, and recovers the cluster from the survivor.
@@ -123,7 +138,6 @@ impl Operator {
         let survivor = self.any_member();
         let lost = self.lose_all_but(vec![survivor])?;
         self.ctl(&format!("nodes recover --lost {},{} --accept-data-loss", lost[0], lost[1]))?;
-        self.switch_backup()?;
         self.reopen(&lost)
     }
 
@@ -152,7 +166,6 @@ impl Operator {
                 })
             })?;
         }
-        self.switch_backup()?;
         self.reopen(&lost)
     }
 
@@ -172,9 +185,14 @@ impl Operator {
         let is_stale = self.sometimes(0.4, "survivors that had fallen behind");
         if is_stale {
             self.fleet.kill(survivors[0]);
+            self.crowd.burst()?;
+            self.await_backup()?;
         }
         self.crowd.burst()?;
         let lost = self.lose_members()?;
+        // What only the backup has must come back too.
+        let complete_ms = complete_ms.max(backed_up_until_ms(&self.fleet)?);
+        self.fleet.log(&format!("together with the backup, they are complete until {complete_ms}"));
         if is_stale {
             self.fleet.start(survivors[0])?;
         }
@@ -188,19 +206,10 @@ impl Operator {
         Ok(lost)
     }
 
-    /// Restarts each member with a new backup directory.
-    fn switch_backup(&mut self) -> Result<()> {
-        self.fleet.next_backup();
-        for node in self.fleet.members.clone() {
-            self.fleet.restart(node)?;
-            self.fleet.await_ready(node)?;
-        }
-        Ok(())
-    }
-
     /// Audits the recovered cluster, restarts the buyers, and grows the cluster back to three nodes.
     fn reopen(&mut self, lost: &[u64]) -> Result<()> {
         self.fleet.await_redundancy()?;
+        self.read_report()?;
         self.audit()?;
         self.crowd.start();
         if self.sometimes(0.5, "reboots of the lost nodes") {
@@ -242,9 +251,13 @@ impl Operator {
     }
 }
 
-fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
+fn open_backup(fleet: &Fleet) -> Result<Backup> {
     let store = Store::at(&fleet.backup_dir().to_string_lossy())?;
-    let backup = Backup::of(onsale_server::backup_keys::of_file(store, &fleet.master_key())?)?;
+    Backup::newest(&onsale_server::backup_keys::of_file(store, &fleet.master_key())?)
+}
+
+fn backed_up_until_ms(fleet: &Fleet) -> Result<u64> {
+    let backup = open_backup(fleet)?;
     ensure!(backup.groups().len() as u64 > SALE_GROUPS, "the backup lacks a group");
     backup.covered_until_ms().context("the backup has no restore point")
 }

@@ -41,7 +41,6 @@ pub struct Fleet {
     /// The node-specific part of each configuration file.
     identities: BTreeMap<u64, String>,
     payment_config: String,
-    backups: u32,
     journal: File,
 }
 
@@ -76,7 +75,6 @@ impl Fleet {
             fake_time,
             processes: BTreeMap::new(),
             identities: BTreeMap::new(),
-            backups: 0,
             journal: File::create(directory.join("operator.log"))?,
         };
         for node in FOUNDERS {
@@ -101,18 +99,13 @@ impl Fleet {
     }
 
     pub(crate) fn backup_dir(&self) -> PathBuf {
-        self.directory.join(format!("backup-{}", self.backups))
+        self.directory.join("backup")
     }
 
-    /// Switches `backup.to` to a new, empty directory in all configuration files written from now on.
-    pub(crate) fn next_backup(&mut self) {
-        self.backups += 1;
-    }
-
-    /// Writes a node's configuration, using only keys that the older release also accepts.
+    /// Writes a node's configuration, using only keys that its release accepts.
     pub(crate) fn configure(&self, node: u64) -> Result<PathBuf> {
         let file = self.data_dir(node).with_extension("toml");
-        let lines = [
+        let lines: [&str; _] = [
             &self.identities[&node],
             &self.payment_config,
             &format!("backup.to = {:?}", self.backup_dir()),
@@ -120,6 +113,7 @@ impl Fleet {
             &format!("http.operator_key = {KEY:?}"),
             &format!("cluster.sale_groups = {SALE_GROUPS}"),
             include_str!("node.toml"),
+            if self.installed == self.current { "payment.refund_unmatched_after_s = 1" } else { "" },
         ];
         fs::write(&file, lines.join("\n"))?;
         Ok(file)
