@@ -13,7 +13,7 @@ use crate::seating::{CheckedHold, ClosedCategories};
 
 /// The lines and seats of a hold request for an exact set of places.
 pub(crate) struct ExactSeats {
-    lines: Vec<HoldLine>,
+    pub lines: Vec<HoldLine>,
     seats: Vec<SeatRef>,
 }
 

@@ -142,13 +142,14 @@ impl Sale {
         })
     }
 
-    /// See `Seating::check_sellable`.
+    /// See `Seating::check_sellable`. The places that are kept for renewals are not for sale either.
     pub(crate) fn check_sellable(
         &self,
         places: &SeatRuns,
         replaced: &[SeatRun],
         channel: ChannelId,
     ) -> Result<(), Rejection> {
+        self.check_kept_standing(&self.exact_seats(places).lines)?;
         let (channel, now_ms) = (Some(channel), self.now_ms);
         self.seating.check_sellable(places, replaced, SaleContext { channel, now_ms })
     }

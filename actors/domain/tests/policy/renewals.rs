@@ -44,3 +44,14 @@ fn standing_places_are_kept_until_the_deadline() {
     shop.now_ms = period.until_ms;
     assert_eq!(hold(shop, 4), Ok(()));
 }
+
+#[test]
+fn lease_takes_no_kept_standing_place() {
+    let shop = &mut Shop::new("sellers = { partner = 1, kind = 'point of sale' }");
+    let period = Period { previous: "2025".into(), until_ms: shop.now_ms + DAY_MS, secret: 7 };
+    let places = vec![(SeatRef { section: 0, seat: 0 }, String::new()); 399];
+    shop.run(Service::OfferRenewals { period, offers: vec![Offer { order: OrderId(901), places }] });
+    let seats = vec![onsale_domain::outcome::SeatRun { section: 0, first: 0, count: 2 }];
+    let lease = Service::LeaseSeats { order: OrderId(shop.next_id()), seats, until_ms: shop.now_ms + DAY_MS };
+    assert!(matches!(shop.apply(lease), Err(Rejection::SoldOut { free: 1, .. })));
+}

@@ -218,6 +218,7 @@ impl Sale {
         }
         let exact = self.exact_seats(&needed);
         self.seating.check_available(&exact.to_request(&owner))?;
+        self.check_kept_standing(&exact.lines)?;
         // Tickets and places are paired in the order of the request.
         let requested = self.primary_places_in_request_order(&SeatRuns::from_slice(seats), &places);
         let mut pairs: Vec<_> = requested.into_iter().zip(old.tickets).collect();
