@@ -1,4 +1,5 @@
-//! `BlockGiftCard`: stops a card from starting payments, or lets it again. Its balance and reservations stay.
+//! `BlockGiftCard`: stops a card from paying, even for the orders that have reserved it, or lets it again. Its balance
+//! stays.
 
 use super::service::{SeatsResult, no_seats};
 use crate::sale::Sale;

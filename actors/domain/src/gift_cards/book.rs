@@ -315,10 +315,18 @@ impl Sale {
     ) -> Result<(), Rejection> {
         let book = self.organiser().map(|it| it.gift_cards.book(is_test));
         let key = book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)?;
-        self.change_gift_book(is_test, |book, _| {
+        let revokes = is_blocked && self.has(crate::features::Feature::BlockedReservations);
+        self.change_gift_book(is_test, |book, outbox| {
             if let Some(card) = book.cards.get(key) {
                 book.cards.set(key, Card { is_blocked, ..card });
                 book.changed.insert(key);
+            }
+            // A thief could otherwise keep the money reserved for days, with a bank transfer for the rest.
+            for ((event, order), entry) in book.entries_of(key).filter(|(_, it)| revokes && it.reserved() > 0) {
+                if let Some(reservation) = entry.reservation.filter(|it| it.hold.is_some()) {
+                    let reply = Reply::Revoked { request: reservation.request };
+                    outbox.push((event, Message::GiftCardReply { id: (order, key), reply }));
+                }
             }
         });
         Ok(())

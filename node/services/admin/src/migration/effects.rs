@@ -78,6 +78,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         RefundPayees => vec![],
         UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
         FinalClosings => vec![],
+        BlockedReservations => vec![],
         AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 

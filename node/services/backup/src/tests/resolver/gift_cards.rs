@@ -191,12 +191,18 @@ fn chargeback_takes_back_the_card_of_a_refund() {
 }
 
 #[test]
-fn blocked_card_completes_its_payment_and_keeps_its_refund() {
+fn blocked_card_pays_for_no_open_order_and_keeps_its_refund() {
     let mut theatre = Theatre::with_card();
+    theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
     theatre.spend(2, 25).unwrap();
-    theatre.send(organiser().0, Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true }).unwrap();
-    assert_eq!(theatre.spend(3, 10), Err(Rejection::UnknownVoucher));
     theatre.pay(2, 5);
+    theatre.spend(3, 10).unwrap();
+    theatre.send(organiser().0, Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true }).unwrap();
+    theatre.pay(3, 20);
+    assert_eq!((paid(&theatre.sales), theatre.sales[&SaleId(3)].payment_counts().owing), (vec![1, 2], 1));
+    let (hold, order, card) = (HoldId(3), OrderId(4), theatre.card);
+    let reserve = Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 10 };
+    assert_eq!(theatre.send(3, reserve), Err(Rejection::UnknownVoucher));
     let void = Service::VoidTickets { order: OrderId(1), places: Vec::new() };
     assert_eq!(theatre.send(1, void), Err(Rejection::GiftCardSpent));
     theatre.refund(2).unwrap();
