@@ -192,6 +192,7 @@ impl Running {
         } = Engine::start(settings, &components, &registry).await?;
         new_cluster::forget_request(&config.node.data_dir);
         fence::replace_predecessor(&config, &cluster, Arc::clone(&components.halt)).await?;
+        let store = store.map(|it| crate::backup_keys::of_node(it, &config.backup, Arc::clone(&router) as _));
         fence::name_witness(&config, &cluster, store.as_ref(), &master_file);
         started.get_or_init(|| cluster.clone());
 
@@ -200,7 +201,6 @@ impl Running {
         let components = Components { wall, ..components };
         export_traces(&config, &tracer)?;
         let data_dir = &config.node.data_dir;
-        let store = store.map(|it| crate::backup_keys::of_node(it, &config.backup, Arc::clone(&router) as _));
         let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
         tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));
 

@@ -44,7 +44,7 @@ pub struct Proof {
 
 pub fn read(from: &str, master_key: Option<&Path>, event: Option<u64>) -> anyhow::Result<Source> {
     let backup = match master_key {
-        Some(path) => Backup::of(onsale_server::backup_keys::of_file(Store::at(from)?, path)?)?,
+        Some(path) => Backup::newest(&onsale_server::backup_keys::of_file(Store::at(from)?, path)?)?,
         None => Backup::open(from)?,
     };
     let map = backup.map()?;
