@@ -1,4 +1,4 @@
-//! Reads a recovery file, and gives a restored node the master key from it.
+//! Reads a recovery file, and gives a restored node the keys from it.
 
 use std::fs;
 use std::io::Write as _;
@@ -81,26 +81,38 @@ impl Recovery {
 
     /// Writes the master key file. An existing one keeps its owner and mode, and its keys are saved beside it.
     pub(crate) fn install_master_key(&self, path: &Path, data_dir: &Path) -> anyhow::Result<()> {
-        let existed = path.exists();
-        if existed {
+        if path.exists() {
             let copy = format!("{}.before-restore-{}", path.display(), now_ms());
             fs::copy(path, &copy)?;
             fs::File::open(&copy)?.sync_all()?;
             print(format_args!("the old master key is in {copy}"))?;
         }
-        let mut options = fs::OpenOptions::new();
-        let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
-        for key in &self.master_keys {
-            writeln!(file, "{}", hex::encode(key))?;
-        }
-        // After a restore as root, the node's user must be able to read it.
-        if !existed
-            && file.metadata()?.uid() == 0
-            && let Ok(owner) = data_dir.metadata()
-        {
-            chown(path, Some(owner.uid()), Some(owner.gid()))?;
-        }
-        file.sync_all()?;
+        write_keys(path, &self.master_keys, data_dir)?;
         print(format_args!("wrote the master key to {}", path.display()))
     }
+
+    /// Writes the node's `backup.key_file` if that was lost with the server.
+    pub(crate) fn install_backup_key(&self, config: &BackupConfig, data_dir: &Path) -> anyhow::Result<()> {
+        let Some(key) = self.backup_key.filter(|_| config.has_key_file() && !config.key_file.exists()) else {
+            return Ok(());
+        };
+        write_keys(&config.key_file, &[key], data_dir)?;
+        print(format_args!("wrote the backup's key to {}", config.key_file.display()))
+    }
+}
+
+fn write_keys(path: &Path, keys: &[[u8; 32]], data_dir: &Path) -> anyhow::Result<()> {
+    let (existed, mut options) = (path.exists(), fs::OpenOptions::new());
+    let mut file = options.write(true).create(true).truncate(true).mode(0o600).open(path)?;
+    for key in keys {
+        writeln!(file, "{}", hex::encode(key))?;
+    }
+    // After a restore as root, the node's user must be able to read it.
+    if !existed
+        && file.metadata()?.uid() == 0
+        && let Some(owner) = data_dir.ancestors().find_map(|it| it.metadata().ok())
+    {
+        chown(path, Some(owner.uid()), Some(owner.gid()))?;
+    }
+    Ok(file.sync_all()?)
 }

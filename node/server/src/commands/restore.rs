@@ -81,6 +81,9 @@ pub fn run(args: Args) -> anyhow::Result<()> {
              and their seats sold again. Nothing was changed. Omit --generation, or pass --accept-data-loss"
         );
     }
+    if let Some((recovery, config)) = recovery.as_ref().zip(config.as_ref()) {
+        recovery.install_backup_key(&config.backup, &args.data_dir).context("cannot write backup.key_file")?;
+    }
     let options = Options {
         at_ms: args.at,
         node: config.as_ref().map(|Config { node, .. }| NodeEntry {
@@ -128,8 +131,10 @@ fn check_recovery(
         recovery.ensure_latest(&data.map)?;
     }
     let path = MasterKeyFile::locate(&config.cloned().unwrap_or_default().privacy, &args.data_dir);
-    let existing = MasterKeyFile::read_keys(&path).and_then(|keys| try_keys(&keys, &data));
-    if existing.is_ok() || try_keys(&recovery.master_keys, &data).is_err() {
+    // Until a rotation, the map may have nothing that tells one key from another.
+    let is_own = |keys: &[[u8; 32]]| data.map.keyring.is_some() || keys.first() == recovery.master_keys.first();
+    let has_key = MasterKeyFile::read_keys(&path).is_ok_and(|keys| is_own(&keys) && try_keys(&keys, &data).is_ok());
+    if has_key || try_keys(&recovery.master_keys, &data).is_err() {
         return Ok(None);
     }
     ensure!(

@@ -125,5 +125,16 @@ fn plain_backup_continues_with_an_alert_until_its_key_is_saved() {
     until("the old objects are encrypted", || store.path().join("encrypted").exists().then_some(()));
     console::until_shipped(&local);
     assert_eq!(count_plain_objects(store.path()), 0);
-    assert_ok(onsale(&["backup-drill", "--recovery-file", path_str(&recovery)]), "2 orders restored");
+
+    // A new server has a master key of its own, which the recovery file replaces.
+    local.kill(0);
+    let file = local.directory().join("node-1.toml");
+    std::fs::write(local.directory().join("master.key"), "7c".repeat(32)).unwrap();
+    let restore = ["restore", "--in-place", "--config", path_str(&file), "--recovery-file", path_str(&recovery)];
+    let data = local.directory().join("node-1");
+    assert_ok(onsale(&[&restore[..], &[path_str(&data)]].concat()), "wrote the master key");
+    let new = LocalCluster::resume(ONSALE.into(), std::slice::from_ref(&file)).unwrap();
+    assert_eq!(sold(&new, event), 2);
+    console::until_shipped(&new);
+    assert_eq!(count_plain_objects(&store.path().join("generation-2")), 0);
 }
