@@ -64,6 +64,22 @@ groups:
         annotations:
           summary: "Payments cannot be read at their provider, so buyers may have paid without getting tickets"
           runbook_url: "{{ $externalURL }}/user/payments-unconfirmed.md"
+      - alert: ProviderDifferences
+        expr: max(onsale_provider_differences) > 0
+        for: 1m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "The records of the payment providers differ from Onsale's in {{ $value }} cases"
+          runbook_url: "{{ $externalURL }}/user/provider-differences.md"
+      - alert: ProviderUnread
+        expr: max(onsale_provider_unread_accounts) > 0
+        for: 5m
+        labels:
+          severity: ticket
+        annotations:
+          summary: "{{ $value }} payment accounts cannot be compared with their providers"
+          runbook_url: "{{ $externalURL }}/user/provider-differences.md"
       - alert: PaymentWebhooksRejected
         expr: sum(increase(onsale_provider_webhooks_total{outcome="rejected"}[1h])) > 0
         labels:

@@ -331,6 +331,34 @@ tests:
             exp_annotations:
               summary: "Refunds have been pending for ten minutes (2 orders)"
               runbook_url: /user/money-unmatched.md
+  - name: "ProviderDifferences, ProviderUnread: every node reports the same ones"
+    interval: 15s
+    input_series:
+      - series: 'onsale_provider_differences{instance="n1",job="onsale"}'
+        values: '0 2x40'
+      - series: 'onsale_provider_differences{instance="n2",job="onsale"}'
+        values: '0 2x40'
+      - series: 'onsale_provider_unread_accounts{instance="n1",job="onsale"}'
+        values: '0 1x40'
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: ProviderDifferences
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "The records of the payment providers differ from Onsale's in 2 cases"
+              runbook_url: /user/provider-differences.md
+      - eval_time: 2m
+        alertname: ProviderUnread
+      - eval_time: 6m
+        alertname: ProviderUnread
+        exp_alerts:
+          - exp_labels:
+              severity: ticket
+            exp_annotations:
+              summary: "1 payment accounts cannot be compared with their providers"
+              runbook_url: /user/provider-differences.md
   - name: "PaymentsUnconfirmed: a key loses a permission and gets it back"
     interval: 1m
     input_series:

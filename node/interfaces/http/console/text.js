@@ -128,6 +128,15 @@ export function money(minor, { currency, decimals }) {
 }
 
 /**
+ * Returns the ISO 4217 exponent. Browsers report none for some currencies whose coins are out of use.
+ * @param {string} currency
+ */
+export function decimalsOf(currency) {
+  if (/BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency)) return 3;
+  return /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/.test(currency) ? 0 : 2;
+}
+
+/**
  * Formats a decimal of a report, like "12.50".
  * @param {string} text
  * @param {string} currency

@@ -206,7 +206,7 @@ fn describe_orphan(sale: &Sale, found: &Discrepancy) -> String {
     match reversed.map(|it| it.inheritance.purchase) {
         Some((event, order)) => format!(
             "is lost with its order. The exchange is reversed, because the buyer has an earlier order or a refund. \
-             The purchase began with order {} of event {}: run `onsale ctl money reconcile` to find its lost refunds",
+             The purchase began with order {} of event {}: check the lost refunds that its provider reports",
             id_text(order.0),
             event.0
         ),

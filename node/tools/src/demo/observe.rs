@@ -70,6 +70,7 @@ const RUNBOOKS: &[(&str, &str)] = pages![
     "outflow-below-target.md",
     "payments-unconfirmed.md",
     "peer-silent.md",
+    "provider-differences.md",
     "queue-stalled.md",
     "redundancy-reduced.md",
     "release-returned.md",

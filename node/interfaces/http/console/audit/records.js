@@ -1,6 +1,6 @@
 // Describes audit records in the reader's language, and writes them as CSV.
 
-import { has, money, t, word } from "../text.js";
+import { decimalsOf, has, money, t, word } from "../text.js";
 
 /** One changed value in a record's subject. */
 const VALUE = /(?:^|; )(\w+): ("(?:[^"\\]|\\.)*") → ("(?:[^"\\]|\\.)*")/g;
@@ -32,15 +32,6 @@ export function actionName(route) {
 function legText({ account, amount, currency }) {
   if (!/^[A-Z]{3}$/.test(currency)) return `${account} ${amount}`;
   return `${account} ${money(amount, { currency, decimals: decimalsOf(currency) })}`;
-}
-
-/**
- * Returns the ISO 4217 exponent. Browsers report none for some currencies whose coins are out of use.
- * @param {string} currency
- */
-function decimalsOf(currency) {
-  if (/BHD|IQD|JOD|KWD|LYD|OMR|TND/.test(currency)) return 3;
-  return /BIF|CLP|DJF|GNF|ISK|JPY|KMF|KRW|PYG|RWF|UGX|VND|VUV|XAF|XOF|XPF/.test(currency) ? 0 : 2;
 }
 
 /** @param {Api["AuditRecord"]} record */

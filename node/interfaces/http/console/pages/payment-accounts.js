@@ -4,6 +4,7 @@ import { get, send } from "../api.js";
 import { action, formDialog, notify, showMessage, submit } from "../ask.js";
 import { badge, callout, empty, panel } from "../components.js";
 import { bar, button, field, fill, h, mutedText, select } from "../dom.js";
+import { comparisonSection } from "../payments/comparison.js";
 import { organisers } from "../setup/organiser.js";
 import { editAccount, isConnect, pathOf, testButton, titleOf, webhook } from "../setup/payment-account.js";
 import { t } from "../text.js";
@@ -78,8 +79,9 @@ async function testWebhook(page, account, outcome) {
  * @param {Page} page
  * @param {Api["PaymentAccounts"]} list
  * @param {Api["PaymentAccount"]} account
+ * @param {Api["PaymentComparison"]} [comparison]
  */
-function accountCard(page, list, account) {
+function accountCard(page, list, account, comparison) {
   const { name, kind, settings, is_active, webhooks_accepted: accepted, webhooks_rejected: rejected } = account;
   const outcome = h("div", { role: "status" });
   const actions = page.may("money:refund") && [
@@ -125,6 +127,7 @@ function accountCard(page, list, account) {
       ["stripe", "stripe_connect"].includes(kind) &&
       bar(action(t("accounts.ping"), () => testWebhook(page, account, outcome))),
     outcome,
+    comparison && comparisonSection(page, comparison),
   );
   element.dataset.account = name;
   return element;
@@ -133,7 +136,11 @@ function accountCard(page, list, account) {
 /** @param {Page} page */
 export async function open(page) {
   const { params, session, signal } = page;
-  const all = await get("/v1/payment-accounts", signal);
+  const [all, { accounts: comparisons }] = await Promise.all([
+    get("/v1/payment-accounts", signal),
+    get("/v1/payment-comparisons", signal),
+  ]);
+  const comparisonOf = (/** @type {string} */ name) => comparisons.find((one) => one.account === name);
   const names = [...(await organisers(session, signal)), ...all.accounts.map((one) => one.organiser)];
   const organiser = session.organiser || (params.organiser ?? names[0] ?? "");
   // The accounts from the node's configuration file that this organiser can use.
@@ -162,7 +169,12 @@ export async function open(page) {
     { class: "stack" },
     configured.length > 0 && callout("info", t("accounts.configured", { names: configured.join(", ") })),
     accounts.length
-      ? [mutedText(t("accounts.hint")), accounts.map((one) => accountCard(page, all, one))]
+      ? [mutedText(t("accounts.hint")), accounts.map((one) => accountCard(page, all, one, comparisonOf(one.name)))]
       : h("div", { class: "card" }, empty("card", t("accounts.none"), t("accounts.none.hint"))),
+    // The accounts of the configuration file, and those of other organisers that need attention.
+    comparisons
+      .filter(({ account }) => !accounts.some(({ name }) => name === account))
+      .filter((one) => configured.includes(one.account) || one.failure || one.differences.length > 0)
+      .map((one) => panel({ title: one.account, icon: "card" }, comparisonSection(page, one))),
   );
 }
