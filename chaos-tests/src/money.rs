@@ -3,10 +3,11 @@
 //! ledger must match the providers' own records.
 //!
 //! Some buyers pay through a second provider, which uses the same charge references as the first. Every fourth seed
-//! disallows slow payments, which are direct debits and bank transfers.
+//! disallows slow payments, which are direct debits and bank transfers. `rewind` also loses the end of the log.
 
 mod audit;
 mod provider;
+mod rewind;
 mod slow;
 
 use std::collections::{BTreeMap, BTreeSet};
@@ -22,6 +23,7 @@ use onsale_domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, inv
 use rand::{RngExt as _, SeedableRng as _};
 
 use self::provider::{Charge, ChargeKey};
+pub use self::rewind::run_with_rewinds;
 use crate::fuzz::samples::{self, START_MS};
 use crate::layer1::{Rng, prices};
 
@@ -67,6 +69,8 @@ struct Simulation {
     given_up: BTreeSet<u128>,
     /// The payments that were seen to have ended, in the state that the API calls `OVER`.
     ended_payments: BTreeSet<u128>,
+    /// Whether the sale may have forgotten refunds that it has requested.
+    has_rewinds: bool,
     report: Report,
 }
 
@@ -76,26 +80,7 @@ const PARTNER_PAYMENT: &[u8] = b"own";
 
 /// Runs `steps` random actions, settles all payments, and audits the ledger.
 pub fn run(seed: u64, steps: usize) -> Result<Report, Violation> {
-    let mut sim = Simulation {
-        sale: samples::sale(Feature::HIGHEST_LEVEL),
-        rng: Rng::seed_from_u64(seed),
-        now_ms: START_MS,
-        last_id: 0,
-        holds: Vec::new(),
-        started: Vec::new(),
-        charges: BTreeMap::new(),
-        closed: BTreeSet::new(),
-        in_flight: Vec::new(),
-        log: Vec::new(),
-        debits: BTreeMap::new(),
-        debits_holding_seats: BTreeSet::new(),
-        transfers: BTreeMap::new(),
-        given_up: BTreeSet::new(),
-        ended_payments: BTreeSet::new(),
-        report: Report::default(),
-    };
-    sim.apply(Command::SetPrices(prices::list(2, 2)));
-    sim.apply(Command::OpenSale);
+    let mut sim = Simulation::new(seed);
     if !seed.is_multiple_of(4) {
         let policy = slow::policy();
         sim.deliver(0, Service::SetPolicy { policy }.into())?;
@@ -120,6 +105,31 @@ fn short_string(text: &str) -> ShortString {
 }
 
 impl Simulation {
+    fn new(seed: u64) -> Simulation {
+        let mut sim = Simulation {
+            sale: samples::sale(Feature::HIGHEST_LEVEL),
+            rng: Rng::seed_from_u64(seed),
+            now_ms: START_MS,
+            last_id: 0,
+            holds: Vec::new(),
+            started: Vec::new(),
+            charges: BTreeMap::new(),
+            closed: BTreeSet::new(),
+            in_flight: Vec::new(),
+            log: Vec::new(),
+            debits: BTreeMap::new(),
+            debits_holding_seats: BTreeSet::new(),
+            transfers: BTreeMap::new(),
+            given_up: BTreeSet::new(),
+            ended_payments: BTreeSet::new(),
+            has_rewinds: false,
+            report: Report::default(),
+        };
+        sim.apply(Command::SetPrices(prices::list(2, 2)));
+        sim.apply(Command::OpenSale);
+        sim
+    }
+
     fn apply(&mut self, command: Command<'_>) -> Outcome {
         self.last_id += 1;
         let request = Request {
@@ -190,7 +200,8 @@ impl Simulation {
             0..14 => self.outside_change(),
             14..16 => self.end_debit()?,
             16..19 => self.transfer(),
-            19..22 => self.resolve_stopped_refunds()?,
+            // No provider knows a refund that staff have paid by hand, so a rewind must not lose one.
+            19..22 if !self.has_rewinds => self.resolve_stopped_refunds()?,
             _ => {}
         }
         Ok(())
@@ -277,7 +288,9 @@ impl Simulation {
             // Expire holds first, so that the checks see the state in which the message is applied.
             self.apply(Command::ExpireHolds);
             for command in message.commands {
-                self.deliver(message.order, command)?;
+                if !self.has_rewinds || self.confirms_what_is_owed(&command) {
+                    self.deliver(message.order, command)?;
+                }
             }
         }
         Ok(())
@@ -302,7 +315,9 @@ impl Simulation {
         let outcome = self.apply(command.clone());
         self.log.push((order, command));
         if !matches!(outcome, Outcome::Done(_)) {
-            return self.require(false, order, &format!("the answer is {outcome:?}"));
+            // A node ignores news without money about a payment that a rewind has lost.
+            let is_lost = self.has_rewinds && self.sale.payment(OrderId(order)).is_none();
+            return self.require(is_lost, order, &format!("the answer is {outcome:?}"));
         }
         let has_new_order = self.sale.counts().orders > old_orders;
         self.count("paid late", has_new_order && !is_waiting);

@@ -74,6 +74,24 @@ fn run_and_sum(seeds: u64, run: impl Fn(u64) -> Result<money::Report, String>) -
 }
 
 #[test]
+fn buyers_have_tickets_or_their_money_after_the_log_loses_its_end() {
+    check_rewinds(60);
+}
+
+#[test]
+#[ignore = "slow: 1,000 seeds"]
+fn buyers_have_tickets_or_their_money_after_rewinds_on_more_seeds() {
+    check_rewinds(1_000);
+}
+
+fn check_rewinds(seeds: u64) {
+    let report = run_and_sum(seeds, |seed| money::run_with_rewinds(seed, 3));
+    for case in ["lost payment", "lost refund", "lost dispute"] {
+        assert!(report[case] > seeds, "{case}");
+    }
+}
+
+#[test]
 fn charges_pay_or_are_refunded_or_unmatched() {
     check_payments(500);
 }

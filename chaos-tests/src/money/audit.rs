@@ -98,7 +98,9 @@ impl Simulation {
         // The amount that the buyer has paid and not got back.
         let net = record.balance - record.paid_manually;
         let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
-        let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).sum();
+        // A refund whose request a rewind has lost counts like one from the provider's dashboard.
+        let requested = record.refunds.values().filter(|_| self.has_rewinds).map(|(amount, _)| *amount);
+        let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).chain(requested).sum();
         let has_bought = charge.disposition == ChargeDisposition::Pays;
         let pays = has_bought && self.is_paid(order);
         let is_unmatched = charge.disposition == ChargeDisposition::Unmatched && !is_dispute_lost;

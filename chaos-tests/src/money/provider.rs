@@ -72,7 +72,7 @@ impl Charge {
     }
 }
 
-fn charge_name(key: &ChargeKey) -> ChargeName {
+pub(super) fn charge_name(key: &ChargeKey) -> ChargeName {
     ChargeName { provider: short_string(key.provider), reference: reference(&key.reference) }
 }
 
@@ -193,14 +193,19 @@ impl Simulation {
         }
         let mut record = self.charges[key].clone();
         // The refund's number is its idempotency key: a repeated request moves no money.
-        if let Some(&(first, _)) = record.refunds.get(&number) {
-            self.require(first == amount, key.order, "a refund's amount has changed")?;
+        if let Some(&(first, is_done)) = record.refunds.get(&number) {
+            if self.has_rewinds && first != amount && is_done {
+                self.count("refund number reused", true);
+                let (order, charge) = (OrderId(key.order), charge_name(key));
+                return Ok(vec![Service::RecordLostRefund { order, charge, number, amount: first }.into()]);
+            }
+            self.require(first == amount || self.has_rewinds, key.order, "a refund's amount has changed")?;
             return Ok(record.facts(key, true));
         }
         // The sale may request an impossible refund only while the message that would tell it so is in flight.
         let is_futile = amount > record.balance - record.paid_manually || record.refused.contains(&number);
         self.require(
-            !is_futile || !self.is_quiet(key.order),
+            !is_futile || !self.is_quiet(key.order) || self.has_rewinds,
             key.order,
             "a refund is too large, or is repeated after a permanent refusal",
         )?;
