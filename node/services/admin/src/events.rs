@@ -2,7 +2,7 @@
 
 mod catalogue;
 pub(crate) mod checklist;
-pub(crate) mod create;
+mod create;
 mod defaults;
 mod describe;
 mod forecast;

@@ -16,7 +16,7 @@ function describe({ kind, amount, currency, status, charge, event_id, order_id }
     t(`comparison.kind.${kind}`, { amount: sum, status }),
     " ",
     event_id && kind !== "unknown_order"
-      ? link(charge || order_id, `#/events/${event_id}/payments/${order_id}`)
+      ? link(charge || order_id, `#/events/${event_id}/orders/${order_id}`)
       : h("code", {}, charge),
   ];
 }

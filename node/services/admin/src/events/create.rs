@@ -288,11 +288,6 @@ pub(crate) fn sale_id(key: IdempotencyKey) -> u64 {
     ((key.made_at_ms() & ((1 << 41) - 1)) << 11) | (random & 0x7ff)
 }
 
-/// Returns the timestamp that [`sale_id`] has put into an event's ID.
-pub(crate) fn created_at_ms(sale_id: u64) -> u64 {
-    sale_id >> 11
-}
-
 /// Derives a distinct key, with the same timestamp, for each further command of a creation.
 fn part_key(key: IdempotencyKey, part: usize) -> IdempotencyKey {
     IdempotencyKey(key.0 ^ (part as u128 + 1))

@@ -2,10 +2,9 @@
 
 use std::fmt;
 
+use onsale_prices::Currency;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
-
-use crate::ledger::format_amount;
 
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 pub struct PaymentComparisons {
@@ -88,7 +87,8 @@ pub enum ProviderFindingKind {
 impl fmt::Display for ProviderFinding {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         use ProviderFindingKind as Kind;
-        let amount = format_amount(self.amount, &self.currency);
+        let number = Currency::from_code(&self.currency).map(|it| it.format_amount(self.amount));
+        let amount = format!("{} {}", number.unwrap_or_else(|| self.amount.to_string()), self.currency);
         let text = match self.kind {
             Kind::Charge => format!("a payment of {amount}"),
             Kind::Refund => format!("a refund of {amount}"),

@@ -20,7 +20,6 @@ use onsale_proto::log::v1::ProviderFindingKind as Kind;
 use super::detail;
 use super::state::{self, Findings, finding};
 use crate::Admin;
-use crate::events::create::created_at_ms;
 
 /// The payments of one read, which blocks the event's actor.
 const BATCH: usize = 200;
@@ -127,7 +126,13 @@ impl Admin {
 
         let records = self.payment_records(event, Vec::from_iter(cases.iter().map(|it| OrderId(it.payment.order))));
         for (case, record) in cases.iter().zip(records.await?) {
-            self.sort_gaps(provider, case, charge_record(record.as_ref(), provider, case.charge), result.is_ok(), found);
+            self.sort_gaps(
+                provider,
+                case,
+                charge_record(record.as_ref(), provider, case.charge),
+                result.is_ok(),
+                found,
+            );
         }
         result
     }
@@ -248,6 +253,11 @@ impl Admin {
             self.update_comparison(provider.name.as_str(), |it, _| state::replace(it, &Default::default(), &found));
         let _stored = add.await;
     }
+}
+
+/// Returns the timestamp with which an event's ID begins. Its last 11 bits are random.
+fn created_at_ms(event_id: u64) -> u64 {
+    event_id >> 11
 }
 
 fn charge_record<'a>(
