@@ -47,7 +47,7 @@ export function windowForm(draft) {
     ),
     event.series_id ? callout("", t("terms.window.series")) : null,
     event.has_waiting_room && callout("info", t("terms.window.room")),
-    (listing?.draft || !draft.saved.prices.text) &&
+    ((listing?.draft && listing.draft_access !== "until_opening") || !draft.saved.prices.text) &&
       callout(
         "warn",
         t(draft.saved.prices.text ? "terms.window.draft" : "terms.window.unpriced"),
