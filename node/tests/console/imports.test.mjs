@@ -92,6 +92,9 @@ test("doubts are decided once, and an undone import makes room for the corrected
   assert.equal((await seats(id)).sold, 0);
   await press(page, /^Guest list/);
   await choose(page, file("Ada Byron"));
+  // An undo forgets the mapping, which may have been the mistake.
+  await page.getByLabel("Aantal", { exact: true }).selectOption("Number of tickets");
+  await page.getByLabel("perhaps", { exact: true }).selectOption("Skip these rows");
   await press(page, "Import 2 guest tickets");
   await finish(page);
   await inspect(page, "imports-history");

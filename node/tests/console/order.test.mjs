@@ -75,12 +75,13 @@ test("a clerk corrects an address and resends, and the timeline says what went o
     security: "none",
     sender: "office@opera.example",
   });
+  await until("the first mail server sends the email that was passed over", () => messages.length === 1);
   await press(page, "Edit contact details");
   await fillIn(page, { email: "ada@buyer,example" }, "Save");
   await page.getByText("must be an email address").waitFor();
   await inspect(page, "order-contact");
   await fillIn(page, { email: " ada@buyer.example " }, "Save");
-  await confirmations(page, "Sent").waitFor();
+  await confirmations(page, "Sent").nth(1).waitFor();
   await page.getByText("<b>Ada</b>").waitFor();
   const code = await page.locator(".ticket").first().getAttribute("data-code");
   assert.notEqual(code, order.tickets[0].code, "the wrong address keeps no valid code");
@@ -88,11 +89,11 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await page.route("**/resend", (route) => route.fetch().then(() => route.abort()), { times: 1 });
   await press(page, "Resend tickets");
   await press(page, texts("en")["unknown.again"]);
-  await confirmations(page, "Sent").nth(1).waitFor();
+  await confirmations(page, "Sent").nth(2).waitFor();
   assert.equal(await step(page, "Email:").count(), 3, "a lost answer sends no second email");
   assert.deepEqual(
     messages.map((message) => /\w+(?=@buyer\.example)/.exec(message)[0]),
-    ["ada", "ada"],
+    ["typo", "ada", "ada"],
   );
   assert.equal(await page.locator(".ticket").first().getAttribute("data-code"), code);
 
@@ -116,7 +117,7 @@ test("a clerk corrects an address and resends, and the timeline says what went o
   await fillIn(manager, {}, "Erase personal data");
   await manager.getByText("No email address").waitFor();
   assert.doesNotMatch(await manager.innerText("main"), /Ada|buyer\.example/);
-  assert.equal(await confirmations(manager, "Sent").count(), 2);
+  assert.equal(await confirmations(manager, "Sent").count(), 3);
 });
 
 test("a clerk who corrects an address can move the buyer's other orders too", async (t) => {

@@ -34,7 +34,7 @@ test("the page proves the place that the shop was told, in each lane and for lat
     [0, 40, /one of 40 who/],
     [REMOVED, 40, /under rule 4/],
     [EARLY + 2, 665, /behind the 660/],
-    [444, 665, /lane 2 of 2/],
+    [444, 665, /lane 2 of 3/],
   ]) {
     const link = await linkOf(number);
     const text = await open(link, file);

@@ -196,6 +196,7 @@ test("an organiser blocks seats, publishes texts, and copies the event with all 
         ...(await rig.node.call("GET", `/v1/events/${one}${tail}`)),
         event_id: 0,
         draft: false,
+        draft_access: undefined,
       })),
     );
   for (const tail of ["/blocked", "/layout", "/plan", "/prices", "/listing"]) {

@@ -175,6 +175,11 @@ test("door times, the sales window and the waiting room reach each date", async 
   await control(page, "Sales open").fill(`${day(10)}T10:00`);
   await press(page, "Close 1 hour before");
   await shows(page, /10:00Tickets are on sale.*18:30Sales end/);
+  // Otherwise a phone's save bar happens to cover half of a button.
+  await page
+    .getByText("What a buyer would see")
+    .last()
+    .evaluate((element) => element.scrollIntoView());
   await inspect(page, "terms-window");
   await press(page, "Save for all 2 dates");
   await saved(page);

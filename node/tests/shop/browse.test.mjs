@@ -180,7 +180,7 @@ check(
     await page.getByText(text("browse.reminder.done")).waitFor();
     assert.ok((await cluster.email("ada@example.org", /Gala/)).links.includes(url(`/e/${gala}`)));
 
-    await cluster.call("PUT", `/v1/events/${gala}/policy`, 'notifications = ["paper"]');
+    await cluster.call("PUT", `/v1/events/${gala}/policy`, "notifications = []");
     await until("without email, the button is a calendar entry", async () =>
       /id="buy" href="[^"]+sale\.ics"/.test(await read(url(`/e/${gala}`))),
     );

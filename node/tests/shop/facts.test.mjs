@@ -25,8 +25,7 @@ const KINDS = {
     event: { plan: '[[section]]\nname = "Stalls"\nrows = 4\nseats = 8', prices: prices(["Stalls"]) },
     field: "[name=quantity]",
     seat: /^Stalls, Row \w+, Seat \d+$/,
-    // The event has no end, so the refund lasts for a day after its start.
-    times: { start: `${day(20)}T18:30:00Z`, refund: `${day(21)}T18:30:00Z` },
+    times: { start: `${day(20)}T18:30:00Z`, refund: `${day(20)}T18:30:00Z` },
   },
   day: {
     event: {
@@ -36,7 +35,7 @@ const KINDS = {
     },
     field: "input[aria-label^=Saturday]",
     seat: /^Saturday$/,
-    times: { start: `${day(21)}T10:22:00Z`, end: `${day(21)}T20:44:00Z`, refund: `${day(21)}T20:44:00Z` },
+    times: { start: `${day(21)}T10:22:00Z`, end: `${day(21)}T20:44:00Z`, refund: `${day(20)}T18:30:00Z` },
   },
 };
 

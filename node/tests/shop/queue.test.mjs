@@ -397,7 +397,8 @@ check(
 
     const { rules } = await cluster.call("GET", `/v1/events/${id}`);
     await cluster.call("PUT", `/v1/events/${id}/rules`, { ...rules, channels: [] });
-    assert.ok((await cluster.email(email)).links.includes(url(`/e/${id}`)));
+    const { links } = await cluster.email(email);
+    assert.ok(links.includes(url(`/e/${id}`)), String(links));
 
     await cluster.ctl("events", "close", id);
     await until(
