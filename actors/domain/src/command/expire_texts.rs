@@ -11,7 +11,7 @@ use crate::after_sale::{AfterSaleRecord, GroupMembership, GroupStage};
 use crate::ids::OrderId;
 use crate::organiser::invoices::KEEP_YEARS;
 use crate::sale::Sale;
-use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Purpose};
+use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, Purpose};
 
 /// Covers the rest of the session's year, and the years that follow it.
 const TILL_NOTES_KEEP_MS: u64 = (KEEP_YEARS as u64 + 1) * 366 * 86_400_000;
@@ -84,7 +84,7 @@ impl Sale {
     }
 
     fn overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> impl Iterator<Item = Owner> {
-        let ends_ms = self.retention_starts_ms(starts_at_ms);
+        let ends_ms = self.last_date_ms(starts_at_ms);
         // The leader asks every minute, so the orders are read only if one of them can be due.
         let first_ms = self.nth_order(0).and_then(|it| self.orders.get(it)).map_or(0, |it| it.placed_at_ms);
         let keep_ms = if self.vault.header().erased > 0 { 0 } else { self.texts_keep_ms() };
@@ -105,10 +105,10 @@ impl Sale {
             }
             let contact = record.and_then(|it| it.contact).filter(|_| self.vault.header().erased > 0);
             let is_erased = contact.is_some_and(|it| self.vault.get(it).is_none());
-            let at_ms = self.orders.get(order)?.placed_at_ms;
+            let at_ms = self.orders.get(order)?.placed_at_ms.max(self.membership_ends_ms(Origin::Order { order }));
             Some((Owner::Order(order), TextTerm { at_ms, keep_ms: if is_erased { 0 } else { keep_ms } }))
         });
-        undated.map(move |(owner, _)| (owner, TextTerm { at_ms: 0, keep_ms })).chain(orders)
+        undated.map(move |(owner, _)| (owner, TextTerm { at_ms: self.cards_end_ms(), keep_ms })).chain(orders)
     }
 
     fn texts_keep_ms(&self) -> u64 {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{CardKey, Day, Memberships, Period, Plan, Term};
+use crate::Feature;
 use crate::after_sale::hash_key;
 use crate::check_in::Reason;
 use crate::ids::OrderId;
@@ -19,6 +20,8 @@ const RENEWAL_DAYS: u16 = 60;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Record {
     pub period: Period,
+    /// The day on which staff ended it. Needs `Feature::FormerMembers`.
+    ended_on: Option<Day>,
     is_ended: bool,
     renewed_by: Option<OrderId>,
 }
@@ -82,7 +85,7 @@ pub struct PlanCards {
     pub refusal: Option<Reason>,
 }
 
-stored!(Record: period is_ended renewed_by);
+stored!(Record: period [870: 1 ended_on] is_ended renewed_by);
 stored!(CardChange: order place period is_ended);
 stored!(CardStatus: 1 Active, 2 Upcoming, 3 Expired, 4 Ended, 5 Suspended);
 stored!(Card: key order number generation number_generation period status can_renew contact holder);
@@ -103,7 +106,7 @@ impl CardStatus {
 
 impl Record {
     fn new(period: Period) -> Record {
-        Record { period, is_ended: false, renewed_by: None }
+        Record { period, ended_on: None, is_ended: false, renewed_by: None }
     }
 }
 
@@ -138,15 +141,42 @@ impl Sale {
         product
     }
 
-    /// Returns when the last card of a plan ends.
-    pub(crate) fn cards_end_ms(&self) -> Option<u64> {
-        let last = Some(self.memberships()?.last_day).filter(|day| *day > 0)?;
-        Some(self.membership_plan()?.bounds_ms(Period { first: last, last }).1)
+    /// Returns when the last card of a plan ends, or 0 if there is none.
+    pub(crate) fn cards_end_ms(&self) -> u64 {
+        self.memberships().map_or(0, |it| self.day_ends_ms(it.last_day))
+    }
+
+    /// Returns when the cards end that an envelope was stored for, or 0 if there are none.
+    pub fn membership_ends_ms(&self, origin: Origin) -> u64 {
+        if self.membership_plan().is_none() {
+            return 0;
+        }
+        // An unpaid order has no cards yet, and loses its envelopes when it is abandoned.
+        if !self.has(Feature::FormerMembers) || matches!(origin, Origin::Checkout { .. }) {
+            return self.cards_end_ms();
+        }
+        // An exchange passes the envelopes on to the new order.
+        let orders = origin.order().into_iter().flat_map(|it| self.descendants(it));
+        orders.map(|it| self.order_cards_end_ms(it)).max().unwrap_or(0)
+    }
+
+    fn order_cards_end_ms(&self, order: OrderId) -> u64 {
+        let Ok(tickets) = self.tickets(order) else {
+            return self.reversals(order).last().map_or(0, |it| it.at_ms);
+        };
+        let records = tickets.iter().filter_map(|it| self.card_record(order, it.number.place));
+        let days = records.map(|it| it.period.last.min(it.ended_on.unwrap_or(Day::MAX)));
+        self.day_ends_ms(days.max().unwrap_or(0))
+    }
+
+    fn day_ends_ms(&self, last: Day) -> u64 {
+        let plan = self.membership_plan().filter(|_| last > 0);
+        plan.map_or(0, |it| it.bounds_ms(Period { first: last, last }).1)
     }
 
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {
         let (plan, Ticket { order, number, .. }) = (self.membership_plan()?, *ticket);
-        let Record { period, is_ended, renewed_by } = self.card_record(order, number.place)?;
+        let Record { period, is_ended, renewed_by, .. } = self.card_record(order, number.place)?;
         let today = plan.day(now_ms);
         let status = match self.entry_block_reason(ticket) {
             _ if is_ended => CardStatus::Ended,
@@ -232,6 +262,8 @@ impl Sale {
         if let Some(mut record) = old.or(change.period.map(Record::new)) {
             record.period = change.period.unwrap_or(record.period);
             record.is_ended = change.is_ended.unwrap_or(record.is_ended);
+            let today = self.membership_plan().map(|it| it.day(self.now_ms));
+            record.ended_on = record.ended_on.or(today).filter(|_| record.is_ended && self.has(Feature::FormerMembers));
             self.memberships_mut().put_card((change.order, change.place), record);
         }
     }

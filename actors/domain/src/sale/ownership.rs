@@ -109,7 +109,7 @@ impl Sale {
     }
 
     /// Returns an order and all that its tickets were exchanged for.
-    fn descendants(&self, order: OrderId) -> BTreeSet<OrderId> {
+    pub(crate) fn descendants(&self, order: OrderId) -> BTreeSet<OrderId> {
         let (mut found, mut pending) = (BTreeSet::new(), vec![order]);
         while let Some(order) = pending.pop() {
             if found.insert(order) {

@@ -23,7 +23,7 @@ fn set_months(shop: &mut Shop, months: u16) {
         class: club(),
         term: Term::FromPurchase { months },
         tickets_per_event: 2,
-        needs_place: true,
+        needs_place: shop.sale.has(onsale_domain::Feature::CardPlaces),
         entry: None,
         offsets: Vec::new(),
     });
@@ -97,6 +97,32 @@ fn contact_is_kept_while_its_card_is_valid() {
     shop.now_ms += 1_000 * DAY_MS;
     shop.run(Service::ExpireEnvelopes { starts_at_ms: 0 });
     assert!(card(shop, order).contact.is_some());
+}
+
+#[test]
+fn former_members_expire_while_the_plan_keeps_selling() {
+    for level in [4, NEWEST_LEVEL] {
+        let shop = &mut Shop::at_level(level, PRICES, "");
+        set_months(shop, 3);
+        let lapsed = join(shop, "ada");
+        set_months(shop, 600);
+        let [ended, refunded, resumed] = ["bob", "cy", "dee"].map(|name| join(shop, name));
+        shop.refund(refunded, &[]).unwrap();
+        shop.now_ms += 90 * DAY_MS;
+        for (order, is_ended) in [(ended, true), (resumed, true), (resumed, false)] {
+            let cards = vec![CardChange { order, place: 0, period: None, is_ended: Some(is_ended) }];
+            shop.run(Service::ChangeMemberships { change: MembershipChange::Cards { cards } });
+        }
+        let mut kept_after = |days: u64| {
+            shop.now_ms += days * DAY_MS;
+            shop.run(Service::ExpireEnvelopes { starts_at_ms: 0 });
+            [lapsed, ended, refunded, resumed].map(|it| shop.sale.contact(it).is_some())
+        };
+        // Old log entries replay as they were decided.
+        let is_old = level == 4;
+        assert_eq!(kept_after(395), [true, true, is_old, true]);
+        assert_eq!(kept_after(10), [is_old, is_old, is_old, true]);
+    }
 }
 
 #[test]

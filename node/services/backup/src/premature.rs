@@ -86,11 +86,13 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
         }
         let entry = restore.map.sales.get(event).or(restore.later_map.sales.get(event));
         let restored = base.as_ref().unwrap_or(&last);
-        let retention_start = restored.retention_starts_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        let last_date_ms = restored.last_date_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
         // Restore only the envelopes that are gone, although the terms of either state would still retain them.
         evidence.expired.retain(|number, item| {
-            let mut terms = [restored, &last].into_iter().map(Sale::vault);
-            last.vault().get(*number).is_none() && terms.any(|it| it.retained_until_ms(item, retention_start) > now_ms)
+            let is_retained = |sale: &Sale| {
+                sale.vault().retained_until_ms(item, last_date_ms.max(sale.membership_ends_ms(item.origin))) > now_ms
+            };
+            last.vault().get(*number).is_none() && (is_retained(restored) || is_retained(&last))
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
@@ -155,8 +157,7 @@ async fn collect_evidence(
             let vault = sale.vault();
             let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
             let overdue = expiries.iter().flat_map(|starts_ms| {
-                let retention_start = sale.retention_starts_ms(*starts_ms);
-                let overdue = vault.overdue(retention_start, at_ms.max(sale.now_ms()));
+                let overdue = sale.overdue_envelopes(*starts_ms, at_ms.max(sale.now_ms()));
                 // Each command erases at most `ENVELOPES_PER_COMMAND_MAX` envelopes.
                 overdue.take(ENVELOPES_PER_COMMAND_MAX * expiries.len())
             });

@@ -174,6 +174,5 @@ impl Admin {
 }
 
 fn has_overdue_data(sale: &Sale, starts_at_ms: u64, now_ms: u64) -> bool {
-    let ends_ms = sale.retention_starts_ms(starts_at_ms);
-    sale.vault().overdue(ends_ms, now_ms).next().is_some()
+    sale.overdue_envelopes(starts_at_ms, now_ms).next().is_some()
 }
