@@ -307,6 +307,20 @@ fn address_that_joins_during_a_mailing_is_not_missed() {
 }
 
 #[test]
+fn emails_count_towards_the_quota_for_a_day() {
+    let mut actor = Actor::new();
+    actor.0.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    actor.mail(1, &[]).unwrap();
+    actor.check_mailing(1, NOW_MS, false);
+    // The second record is a repetition.
+    for step in [0, 0, 1] {
+        actor.record_one_email(1, step, Some(1));
+    }
+    let stored = mailings::Mailings::from_bytes(&actor.state().mailings.to_bytes()).unwrap();
+    assert_eq!([0, 24, 25].map(|hours| stored.sent_in_a_day(NOW_MS + hours * 3_600_000)), [2, 2, 0]);
+}
+
+#[test]
 fn mailing_notes_every_buyer_of_a_rush() {
     let mut actor = Actor::new();
     actor.0.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);

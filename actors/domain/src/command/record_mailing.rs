@@ -1,8 +1,9 @@
 //! `RecordMailing`: records the outcomes of some emails. Those in flight at a cancellation are counted too.
 
 use super::service::{SeatsResult, check_len, no_seats};
+use crate::Feature;
 use crate::after_sale::CAUSE_MAX;
-use crate::organiser::mailings::{FAILURES_MAX, Progress, RETRIES_MAX, Status, WINDOW};
+use crate::organiser::mailings::{FAILURES_MAX, Mailing, Progress, RETRIES_MAX, Status, WINDOW};
 use crate::sale::Sale;
 
 impl Sale {
@@ -11,9 +12,14 @@ impl Sale {
         for cause in progress.failures.iter().map(|it| &it.1).chain([&progress.problem]) {
             check_len(cause.len(), CAUSE_MAX)?;
         }
+        let (now_ms, has_quota) = (self.now_ms, self.has(Feature::DailyQuotas));
         let organiser = self.organiser_mut()?;
+        let is_next = |it: &Mailing| it.step == progress.step && it.status != Status::Sent;
+        if has_quota && progress.sent > 0 && organiser.mailings.get(progress.id).is_some_and(|it| is_next(it)) {
+            organiser.mailings.count_sent(progress.sent, now_ms);
+        }
         let mailing = organiser.mailings.get_mut(progress.id);
-        let Some(mailing) = mailing.filter(|it| it.step == progress.step && it.status != Status::Sent) else {
+        let Some(mailing) = mailing.filter(|it| is_next(it)) else {
             return no_seats();
         };
         mailing.step = mailing.step.wrapping_add(1);

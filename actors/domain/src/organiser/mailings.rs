@@ -29,6 +29,7 @@ const LATE_MAX: usize = 10_000;
 /// Further failures are only counted.
 pub const FAILURES_MAX: usize = 100;
 pub const REMINDER_MS_MAX: u64 = 30 * 86_400_000;
+const HOUR_MS: u64 = 3_600_000;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Mailings {
@@ -36,6 +37,8 @@ pub struct Mailings {
     pub all: Vec<Arc<Mailing>>,
     /// The future starts that have got their reminder, each with its event.
     pub(crate) reminded: Arc<BTreeSet<(u64, SaleId)>>,
+    /// The emails of the last day, by their hour since 1970. Needs `Feature::DailyQuotas`.
+    sent_by_hour: BTreeMap<u64, u32>,
 }
 
 /// The events of an audience, each with its start and whether it is cancelled.
@@ -120,7 +123,7 @@ pub struct Progress {
     pub problem: String,
 }
 
-stored!(Mailings: all reminded);
+stored!(Mailings: [871: 1 sent_by_hour] all reminded);
 stored!(Content: id audience texts send_at_ms expected);
 stored!(Audience: 1 Holders { event series filter }, 2 Subscribers { tag });
 stored!(Text: language subject body);
@@ -214,6 +217,17 @@ impl Mailings {
         self.all.iter_mut().rfind(|it| it.content.id == id).map(Arc::make_mut)
     }
 
+    /// Returns how many emails were sent in this hour and the 24 before it.
+    pub fn sent_in_a_day(&self, now_ms: u64) -> u32 {
+        self.sent_by_hour.range(first_counted_hour(now_ms)..).fold(0, |sum, (_, sent)| sum.saturating_add(*sent))
+    }
+
+    pub(crate) fn count_sent(&mut self, sent: u32, now_ms: u64) {
+        self.sent_by_hour.retain(|hour, _| *hour >= first_counted_hour(now_ms));
+        let count = self.sent_by_hour.entry(now_ms.div_euclid(HOUR_MS)).or_default();
+        *count = count.saturating_add(sent);
+    }
+
     pub(crate) fn has_active(&self) -> bool {
         self.all.iter().any(|it| it.status == Status::Active)
     }
@@ -248,6 +262,10 @@ impl Mailings {
         });
         self.all.reverse();
     }
+}
+
+fn first_counted_hour(now_ms: u64) -> u64 {
+    now_ms.div_euclid(HOUR_MS).saturating_sub(24)
 }
 
 impl Organiser {

@@ -45,8 +45,7 @@ pub async fn run(admin: Arc<Admin>) {
         tasks.retain(|_, task| !task.is_finished());
         let map = admin.map();
         for (&actor, entry) in &map.organisers {
-            let (due, _) = due_mailings(&admin, actor).await.unwrap_or_default();
-            for mailing in due {
+            for mailing in due_mailings(&admin, actor).await.map(|it| it.mailings).unwrap_or_default() {
                 tasks.entry((actor, mailing.content.id)).or_insert_with(|| {
                     let sender = Sender {
                         admin: Arc::clone(&admin),
@@ -63,14 +62,20 @@ pub async fn run(admin: Arc<Admin>) {
     }
 }
 
-/// Also returns the organiser's time.
-async fn due_mailings(admin: &Admin, actor: u64) -> Option<(Vec<Arc<Mailing>>, u64)> {
+struct Due {
+    mailings: Vec<Arc<Mailing>>,
+    /// The organiser's time.
+    now_ms: u64,
+    sent_in_a_day: u32,
+}
+
+async fn due_mailings(admin: &Admin, actor: u64) -> Option<Due> {
     let (replica, term) = (led_replica(admin, actor)?, admin.map().fencing.term);
     let read = replica.read_now(move |sale, now_ms| {
         // After a takeover, the resolver is about to pause them.
         let organiser = sale.organiser().filter(|_| sale.due_resolution(term, now_ms).is_none())?;
         let due = organiser.mailings.all.iter().filter(|it| it.is_due(now_ms));
-        Some((Vec::from_iter(due.cloned()), now_ms))
+        Some(Due { mailings: due.cloned().collect(), now_ms, sent_in_a_day: organiser.mailings.sent_in_a_day(now_ms) })
     });
     timeout(5 * POLL, read).await.ok()?.ok()?
 }
@@ -89,6 +94,8 @@ struct Sender {
 struct Window {
     mailing: Arc<Mailing>,
     now_ms: u64,
+    /// The organiser's emails of the last day, with those that this window has started.
+    sent_in_a_day: u32,
     progress: Progress,
     attempts: JoinSet<(Key, Result<(), DeliveryError>)>,
     /// Set if the mail server or the recipients are unavailable, to the delay that was asked for.
@@ -138,12 +145,13 @@ impl Sender {
 
     async fn open(&self, id: u128, step: u32) -> Option<Window> {
         led_replica(&self.admin, self.actor)?.read_barrier().await.ok()?;
-        let (due, now_ms) = due_mailings(&self.admin, self.actor).await?;
-        let mailing = due.into_iter().find(|it| it.content.id == id && it.step == step)?;
+        let Due { mailings, now_ms, sent_in_a_day } = due_mailings(&self.admin, self.actor).await?;
+        let mailing = mailings.into_iter().find(|it| it.content.id == id && it.step == step)?;
         Some(Window {
             progress: mailing.progress(),
             mailing,
             now_ms,
+            sent_in_a_day,
             attempts: JoinSet::new(),
             outage: None,
             bounced: Vec::new(),
@@ -190,9 +198,11 @@ impl Sender {
             };
             let mut turn = None;
             if let Some(route) = route {
-                let Ok(granted) = timeout_at(deadline, route.bulk_turn(self.admin.assumed_quota())).await else {
+                let waiting = route.bulk_turn(self.admin.assumed_quota(), window.sent_in_a_day);
+                let Ok(granted) = timeout_at(deadline, waiting).await else {
                     break;
                 };
+                window.sent_in_a_day = window.sent_in_a_day.saturating_add(1);
                 turn = Some(granted.map_err(|reason| Problem::new(Reason::Busy, reason))?);
             }
             while let Some(Ok((key, result))) = window.attempts.try_join_next() {

@@ -71,9 +71,10 @@ pub(crate) fn known_quota(server: &str, user: &str) -> Option<u32> {
     server.contains(SLOW_HOST).then_some(10_000)
 }
 
-fn count_turn(recent: &mut VecDeque<Instant>, max: usize, now: Instant) -> Result<(), &'static str> {
+/// `recent` covers all organisers, but only this process. `logged` covers one, and outlasts restarts and leaders.
+fn count_turn(recent: &mut VecDeque<Instant>, logged: u32, max: usize, now: Instant) -> Result<(), &'static str> {
     recent.drain(..recent.partition_point(|at| now.duration_since(*at) >= DAY));
-    if recent.len() >= max {
+    if recent.len().max(logged as usize) >= max {
         return Err(QUOTA_USED);
     }
     recent.push_back(now);
@@ -82,8 +83,12 @@ fn count_turn(recent: &mut VecDeque<Instant>, max: usize, now: Instant) -> Resul
 
 impl Destination {
     /// Waits until there is spare capacity. The caller may give up at any time. `assumed_quota` applies to a mail server
-    /// that lacks one.
-    pub(crate) async fn bulk_turn(self: Arc<Self>, assumed_quota: Option<u32>) -> Result<Turn, &'static str> {
+    /// that lacks one, and `logged` is the number of the organiser's emails of the last day.
+    pub(crate) async fn bulk_turn(
+        self: Arc<Self>,
+        assumed_quota: Option<u32>,
+        logged: u32,
+    ) -> Result<Turn, &'static str> {
         if let BreakerState::Open | BreakerState::HeldOpen = self.breaker.current_state() {
             return Err("the mail server's circuit breaker is open");
         }
@@ -99,7 +104,7 @@ impl Destination {
         let connection = Arc::clone(&self.connections).acquire_owned().await.map_err(|_| STOPPING)?;
         if let Some(max) = daily_share(&self.config, assumed_quota) {
             let mut recent = self.bulk.recent.lock().await;
-            count_turn(&mut recent, max, Instant::now())?;
+            count_turn(&mut recent, logged, max, Instant::now())?;
         }
         let (now, interval) = (Instant::now(), Duration::from_secs(1) / self.config.per_s.max(1));
         let mut needed = interval.max(self.adapter.interval());
@@ -157,8 +162,9 @@ mod tests {
         );
         let max = share("smtps://SMTP.gmail.com", None).unwrap();
         let (mut recent, now) = (VecDeque::new(), Instant::now());
-        let granted = (0..2_000).filter(|_| count_turn(&mut recent, max, now).is_ok()).count();
+        assert!(count_turn(&mut recent, 1_600, max, now).is_err(), "a restart frees no quota");
+        let granted = (0..2_000).filter(|_| count_turn(&mut recent, 0, max, now).is_ok()).count();
         assert_eq!(granted, 1_600);
-        count_turn(&mut recent, max, now + DAY).unwrap();
+        count_turn(&mut recent, 0, max, now + DAY).unwrap();
     }
 }
