@@ -166,7 +166,7 @@ features! {
     5 CardPlaces "A yearly card takes a place when it enters, and that of a new membership needs one.";
     5 BookingDays "A bank transfer that was booked in time buys its seats although it is recorded later.";
     5 RefundPayees "A payment records which order each refund is for, so a lost dispute takes it off that order.";
-    5 UnconfirmedRefunds "A refund that stopped without a final refusal is not paid in another way, unless that is forced.";
+    5 UnconfirmedRefunds "A refund is paid by hand only once, and only after a final refusal unless that is forced.";
     5 FinalClosings "A till's closing records the payments that it covers, so later ones do not change it.";
     5 BlockedReservations "Blocking a gift card also ends its reservations for unpaid orders.";
     5 AbandonedTransfers "A buyer can give up a bank transfer and keep the seats, to pay in another way.";

@@ -312,7 +312,7 @@ impl Simulation {
                 let provider = provider.unwrap_or(Payment::BANK_TRANSFER);
                 let key = ChargeKey::new(payment.order.0, provider, stored.reference.as_bytes());
                 let (order, charge) = (payment.order, charge_name(&key));
-                if self.rng.random() {
+                if self.rng.random() || stored.stopped_refunds().any(|(_, stop)| stop.has_timed_out) {
                     self.count("refund retried", true);
                     self.deliver(order.0, Service::RetryRefund { order, charge }.into())?;
                     continue;
@@ -323,9 +323,9 @@ impl Simulation {
                 let reference = self.next_id().to_string();
                 let record =
                     Service::RecordManualRefund { order, charge, amount, reference, at_provider: false, force: false };
-                // Deliver it twice, because a repetition must have no effect.
                 self.deliver(order.0, record.clone().into())?;
-                self.deliver(order.0, record.into())?;
+                // The audit would find any effect of a repetition.
+                self.apply(record.into());
             }
         }
         Ok(())

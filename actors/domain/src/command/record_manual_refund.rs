@@ -30,12 +30,13 @@ impl Sale {
         let (at_provider, force) = (at_provider && !is_transfer, force || is_transfer);
         let outside = charge.outside_refunds();
         let recorded = if at_provider { &outside.refunds } else { &outside.manual };
-        // A known reference is a harmless repeat if that refund did not fail and `amount` is the same or 0. Otherwise
-        // it is a conflict.
+        // A known reference is a harmless repeat if that refund did not fail and `amount` is the same or 0, unless staff
+        // send the money once the record is accepted. Otherwise it is a conflict.
         let same = recorded.iter().find(|(_, it)| it.reference == *reference);
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
             let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
-            return if is_repeat { no_seats() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
+            let is_harmless = at_provider || !needs_refusal;
+            return if is_repeat && is_harmless { no_seats() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
         }
         check_len(recorded.len().saturating_add(1), ENTRIES_MAX)?;
         if charge.is_disputed() && !force {

@@ -231,9 +231,10 @@ fn refund_paid_by_bank_is_never_asked_for_again() {
     cancel_event(&mut shop);
     assert_eq!(record_manual(&mut shop, order, TOTAL, false), Err(AmountNotAllowed { most: 0 }));
     refuse(&mut shop, order);
-    // The second call repeats the first one's reference, so it is not counted again.
-    for amount in [2_000, 2_000, 20_000] {
+    for amount in [2_000, 20_000] {
         record_manual(&mut shop, order, amount, false).unwrap();
+        // A colleague who enters the same reference would pay too if it were accepted.
+        assert_eq!(record_manual(&mut shop, order, amount, false), Err(AmountNotAllowed { most: 0 }));
         assert_eq!(refunds_due(&shop), []);
     }
     record_result(&mut shop, order, 0, false);

@@ -87,8 +87,8 @@ function openRecordRefundDialog(tariff, charge, write) {
           method: method === "bank" ? "bank" : "provider",
           reference,
           // `force` overrides the server's guard against duplicate refunds, so it needs the checkbox for the chosen
-          // method. A bank transfer needs none, because no provider can refund it.
-          force: isTransfer || Boolean(method === "bank" ? force : further),
+          // method.
+          force: Boolean(method === "bank" ? force : further),
         },
         key,
       ),

@@ -29,7 +29,7 @@ pub struct ManualRefund {
     /// In minor units. The default is all that is due.
     pub amount: Option<i64>,
     pub method: ManualRefundMethod,
-    /// The ID of the transfer or refund, without personal data. The same reference is recorded only once.
+    /// The ID of the transfer or refund, without personal data. A reference is accepted only once.
     #[serde(default)]
     pub reference: String,
     /// Records the refund although the provider may still pay it, or the charge is disputed.
@@ -87,6 +87,7 @@ pub async fn record(
     let payment = payment(admin, event_id, order).await?;
     let (name, charge) = select_charge(&payment, request.charge.as_deref())?;
     let at_provider = request.method == ManualRefundMethod::Provider;
+    let is_transfer = name.provider.is(Payment::BANK_TRANSFER);
     let record = Service::RecordManualRefund {
         order,
         charge: name,
@@ -95,12 +96,15 @@ pub async fn record(
         at_provider,
         force: request.force,
     };
+    let choice = (request.force && !is_transfer).then_some("a refund is recorded although it may be paid twice");
+    let organiser = admin.event_entry(event_id)?.organiser;
+    let command = Box::pin(admin.command(event_id, key, record.into()));
     // The sale reports several causes as a refused amount, so work out which one applies.
-    explain(admin.command(event_id, key, record.into()).await, |max| {
+    explain(admin.choose_unsafely(&organiser, choice.as_slice(), command).await, |max| {
         let outside = charge.outside_refunds();
-        let mut recorded = outside.manual.iter().chain(&outside.refunds);
-        if !reference.is_empty() && recorded.any(|(_, it)| it.reference == reference) {
-            message!("payments.reference")
+        let mut recorded = outside.manual.iter().chain(&outside.refunds).map(|(_, it)| it);
+        if let Some(earlier) = recorded.find(|it| !reference.is_empty() && it.reference == reference) {
+            message!("payments.reference", format_amount(earlier.amount, charge.money.currency()))
         } else if at_provider && !request.force && outside.reported() > 0 {
             format!(
                 "the provider has already reported refunds of {} for this charge, and they are counted. If yours is a \
