@@ -28,12 +28,14 @@ impl Sale {
         }
 
         self.changing = true;
+        let old_start_ms = self.event_starts_ms();
         self.offer_refunds(starts_at_ms, answer_until_ms);
         if self.has(Feature::Schedules) {
             let schedule = self.after_sale.header.schedule.get_or_insert_default();
             schedule.starts_at_ms = Some(starts_at_ms);
         }
         self.reschedule_payments(true, changes);
+        self.reschedule_reservations(old_start_ms, changes);
         no_seats()
     }
 

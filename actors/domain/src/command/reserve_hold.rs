@@ -11,14 +11,18 @@ use std::sync::Arc;
 use super::service::{SeatsResult, check_len};
 use crate::bounds::{PINNED_MS, TIME_MAX_MS};
 use crate::change::Change;
+use crate::features::Feature;
 use crate::hold::Hold;
 use crate::ids::{BuyerId, HoldId, OrderId, PartnerId};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::schedule::DAY_MS;
 use crate::seating::CheckedHold;
 use crate::vault::{Envelope, Origin};
 
 const RESERVATIONS_MAX: usize = 2_000;
+/// An earlier date leaves at least this long to collect, so that a mistyped one ends no reservation.
+const NOTICE_MS: u64 = 3_600_000;
 
 impl Sale {
     pub(super) fn reserve_hold(
@@ -50,6 +54,31 @@ impl Sale {
         let by_staff = true;
         self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
         Ok(self.move_deadline(held, until_ms, changes))
+    }
+
+    /// Moves the deadlines of reservations as far as the event's start has moved. A deadline more than a day before
+    /// the start was chosen for another reason, and time slots keep their own times.
+    pub(super) fn reschedule_reservations(&mut self, old_start_ms: Option<u64>, changes: &mut Vec<Change>) {
+        let Some((old_ms, new_ms)) = old_start_ms.zip(self.event_starts_ms()) else {
+            return;
+        };
+        if old_ms == new_ms || old_ms <= self.now_ms || !self.has(Feature::MovedReservations) {
+            return;
+        }
+        let due_from_ms = old_ms.saturating_sub(DAY_MS).max(self.now_ms.saturating_add(1));
+        let latest_ms = self.event_ends_ms().map_or(TIME_MAX_MS, |it| it.min(TIME_MAX_MS));
+        let moved = self.reservations().into_iter().filter_map(|hold| {
+            let has_slot = hold.seats.as_slice().iter().any(|run| self.slot(run.section).is_some());
+            let follows = hold.deadline_ms >= due_from_ms && !has_slot && self.reservation_contact(hold.id).is_some();
+            let until_ms = hold.deadline_ms.saturating_add(new_ms).saturating_sub(old_ms).min(latest_ms);
+            let earliest_ms = hold.deadline_ms.min(self.now_ms.saturating_add(NOTICE_MS));
+            (follows && until_ms > earliest_ms).then_some((hold.id, hold.partner, until_ms))
+        });
+        for (id, partner, until_ms) in Vec::from_iter(moved) {
+            if let Ok(held) = self.seating.check_hold(id, partner) {
+                self.move_deadline(held, until_ms, changes);
+            }
+        }
     }
 
     /// Returns the reservations, sorted by hold ID.

@@ -31,6 +31,7 @@ impl Sale {
             self.feed_date_change(schedule.moves);
         }
         self.reschedule_payments(schedule.moves > before.moves, changes);
+        self.reschedule_reservations(before.starts_at_ms, changes);
         self.open_if_due(changes);
         no_seats()
     }

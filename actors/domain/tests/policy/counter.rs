@@ -8,6 +8,7 @@ use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
 use onsale_domain::ids::{HoldId, OrderId, SeatRef, VisitorId};
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::rules::SaleRules;
+use onsale_domain::schedule::Schedule;
 use onsale_domain::till::Tender;
 
 use crate::policy::shop::{DAY_MS, PARTNER};
@@ -157,6 +158,29 @@ fn reservation_lasts_until_it_is_collected_or_due() {
     assert_eq!(sell(&mut event, forgotten), Err(Rejection::HoldExpired));
     assert_eq!(event.sale.reservations().len(), 0);
     assert_eq!(event.sale.counts().blocked, 1);
+}
+
+#[test]
+fn reservation_that_is_due_at_the_start_follows_the_date() {
+    let mut event = theatre().open();
+    let now_ms = event.now_ms;
+    let day = |number: u64| now_ms + number * DAY_MS;
+    let start_at = |event: &mut TestEvent, at_ms| {
+        event.run(Service::SetSchedule { schedule: Schedule { starts_at_ms: Some(at_ms), ..Schedule::default() } });
+    };
+    start_at(&mut event, day(10));
+    let holds = [(1..2, day(3)), (2..3, day(10) - 1_800_000)].map(|(seats, until_ms)| {
+        let hold = hold(&mut event, cart(seats)).unwrap();
+        event.run(Service::ReserveHold { hold, until_ms, contact: named("Ada") });
+        hold
+    });
+    // The third date is a mistake, which the fourth corrects.
+    for (starts_ms, follows_ms) in
+        [(day(90), day(90)), (day(20), day(20)), (now_ms - DAY_MS, day(20)), (day(20), day(20))]
+    {
+        start_at(&mut event, starts_ms);
+        assert_eq!(holds.map(|it| event.sale.hold(it).unwrap().deadline_ms), [day(3), follows_ms - 1_800_000]);
+    }
 }
 
 #[test]

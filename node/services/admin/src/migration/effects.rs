@@ -79,7 +79,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         RefundPayees => vec![],
         UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
         FinalClosings => vec![],
-        BlockedReservations => vec![],
+        BlockedReservations | MovedReservations => vec![],
         AbandonedTransfers => vec![],
         BookingDays => when(|sale, _| is_selling(sale) && sale.policy().bank_transfer.is_some()),
 
