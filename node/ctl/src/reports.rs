@@ -46,8 +46,17 @@ const AMOUNTS: &[&str] = &[
 ];
 
 /// The fields that hold timestamps, which are shown in the venue's time zone.
-const TIMES: &[&str] =
-    &["at", "earlier_at", "answer_until", "deadline", "until", "waiting_since", "next_attempt", "counted_from"];
+const TIMES: &[&str] = &[
+    "due_at",
+    "at",
+    "earlier_at",
+    "answer_until",
+    "deadline",
+    "until",
+    "waiting_since",
+    "next_attempt",
+    "counted_from",
+];
 
 /// Renders each field in `lines`, then a table for each list and its columns in `tables`. Names are space-separated.
 pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {

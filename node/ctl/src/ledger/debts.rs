@@ -37,6 +37,9 @@ pub enum Debts {
         id: String,
         /// Amount that was paid, such as 12.50.
         amount: String,
+        /// Pay a resale profit before the event has ended, although a refund of the resale would reverse it.
+        #[arg(long)]
+        early: bool,
     },
     /// Record that a partner has paid all the refunds that it owes.
     MarkRefundsPaid {
@@ -69,7 +72,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
                     format_amount(amount, owed["currency"].as_str().unwrap_or_default())
                 );
             }
-            let columns = ("debts", "kind debt_id amount partner_id reference order_id");
+            let columns = ("debts", "kind debt_id amount partner_id reference order_id due_at");
             if rows(&owed["transfer_refunds"]).next().is_none() {
                 return Ok(report(owed, "total", &[columns]));
             }
@@ -82,8 +85,8 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             }
             Ok(output)
         }
-        Debts::MarkPaid { event, kind, id, amount } => {
-            let applied = mark_paid(client, event, kind, &id, &amount)?;
+        Debts::MarkPaid { event, kind, id, amount, early } => {
+            let applied = mark_paid(client, event, kind, &id, &amount, early)?;
             Output::new(&applied, tables::applied(&applied, "marked as paid"))
         }
         Debts::MarkRefundsPaid { event, partner } => {
@@ -96,7 +99,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             let money = |amount: &Value| format_amount(amount.as_i64().unwrap_or(0), currency);
             for debt in rows(&owed["debts"]) {
                 let id = debt["debt_id"].as_str().unwrap_or_default();
-                mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]))
+                mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]), false)
                     .with_context(|| format!("stopped at order {id}. Repeat the command to continue"))?;
             }
             let total = money(&owed["total"]);
@@ -124,7 +127,14 @@ fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) 
     }
 }
 
-fn mark_paid(client: &Client, event: u64, kind: DebtKind, id: &str, amount: &str) -> anyhow::Result<Applied> {
+fn mark_paid(
+    client: &Client,
+    event: u64,
+    kind: DebtKind,
+    id: &str,
+    amount: &str,
+    early: bool,
+) -> anyhow::Result<Applied> {
     let id = percent_encode(id);
     // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
     // route.
@@ -133,6 +143,10 @@ fn mark_paid(client: &Client, event: u64, kind: DebtKind, id: &str, amount: &str
         client.post(&path, &json!({ "amount": amount }))
     } else {
         let path = format!("/v1/events/{event}/debts/{id}/paid");
-        client.post(&path, &json!({ "kind": kind, "amount": amount }))
+        let mut body = json!({ "kind": kind, "amount": amount });
+        if early {
+            body["early"] = true.into();
+        }
+        client.post(&path, &body)
     }
 }

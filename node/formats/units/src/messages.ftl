@@ -313,6 +313,7 @@ console-detail-members-replaced = the card was replaced: ask for the new one
 console-detail-members-same = row { $row } has the same member or card. Remove one, or give each its own member number
 console-detail-members-skipped = Former members and other kinds of membership are skipped. Rows: { $rows }
 console-detail-members-undated = Members without a last day get the usual period of this membership. Rows: { $rows }
+console-detail-money-early = resale profits are due when the event ends, at { $time }, because a refund would reverse them. Pay them then, or use `onsale ctl money mark-paid --early`
 console-detail-money-most = amount: only { $amount } is { $what }. Enter that amount or less
 console-detail-money-positive = must be greater than zero
 console-detail-money-step = must be a multiple of the price list's step, { $step }

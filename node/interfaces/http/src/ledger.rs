@@ -55,22 +55,22 @@ async fn debts(call: Call) -> Response {
 }
 
 async fn debt_paid(call: Call) -> Response {
-    let DebtPaid { kind, amount } = call.json()?;
+    let DebtPaid { kind, amount, early } = call.json()?;
     let id = requests::id("debt_id", call.param("debt_id"))?;
-    mark_paid(&call, kind.creditor(id), amount).await
+    mark_paid(&call, kind.creditor(id), amount, early).await
 }
 
 async fn refund_paid(call: Call) -> Response {
     let (order, RefundPaid { amount }) = (call.order_id()?, call.json()?);
-    mark_paid(&call, Creditor::Buyer { order }, amount).await
+    mark_paid(&call, Creditor::Buyer { order }, amount, false).await
 }
 
-async fn mark_paid(call: &Call, creditor: Creditor, amount: String) -> Response {
+async fn mark_paid(call: &Call, creditor: Creditor, amount: String, early: bool) -> Response {
     let (event_id, key) = (call.event_id()?, call.key);
     requests::validate_text("amount", &amount, true)?;
     let (operator, path) = (call.caller()?.key_id, call.request.path());
     tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, "payment to a buyer reported");
-    call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount).await }).await
+    call.reply(move |admin| async move { admin.mark_paid(event_id, key, creditor, &amount, early).await }).await
 }
 
 async fn balances(call: Call) -> Response {

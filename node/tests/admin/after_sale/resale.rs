@@ -1,4 +1,5 @@
-//! Tests that resale offers end once the event has started, and that a resale order shows the premium over face value.
+//! Tests that resale offers end once the event has started, and that a resale order shows the premium over face value,
+//! and that the seller is paid it after the event.
 
 use onsale_proto::channel::v1 as pb;
 use onsale_server::config::Config;
@@ -49,4 +50,18 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     let get = pb::GetOrderRequest { event_id, order_id, ..Default::default() };
     let paid = rpc!(sale, Sales.get_order, get).unwrap().price.unwrap();
     assert_eq!((paid.total, paid.fees[0].amount), (price, 3_000));
+
+    let profit = || sale.ctl("money owed EVENT")["debts"][0].clone();
+    let id = profit()["debt_id"].as_str().unwrap().to_owned();
+    let pay_one = format!("money mark-paid EVENT resale_profit {id} 10");
+    let pay_all = |amount| format!("money record EVENT resale_profit_paid {amount} --reference bank");
+    sale.ctl("events change EVENT --starts-at=2083-01-01T20:00:00Z");
+    assert!(profit()["due_at"].as_str().unwrap().starts_with("2083"));
+    assert!(sale.fails(0, &format!("ctl {pay_one}")) && sale.fails(0, &format!("ctl {}", pay_all(30))));
+    sale.ctl(&format!("{pay_one} --early"));
+    sale.ctl("events change EVENT --starts-at=2020-01-01T20:00:00Z --correction");
+    sale.ctl(&pay_one);
+    assert!(sale.fails(0, &format!("ctl {}", pay_all(5))));
+    sale.ctl(&pay_all(10));
+    assert!(profit().is_null());
 }

@@ -89,11 +89,11 @@ function closePeriodButton({ path, reload }) {
 }
 
 /** @param {Page} page */
-async function debtsCard({ path, href, signal, may, reload }) {
+async function debtsCard({ path, href, zone, signal, may, reload }) {
   const [owed, tariff] = await Promise.all([get(`${path}/debts`, signal), get(`${path}/tariff`, signal)]);
   const { debts, transfer_refunds = [] } = owed;
   const count = owed.count + transfer_refunds.length;
-  const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference }) => {
+  const rows = debts.slice(0, ROWS_SHOWN).map(({ kind, debt_id, amount, order_id, reference, due_at }) => {
     const markPaid = () =>
       formDialog(
         t("debts.paid"),
@@ -109,7 +109,9 @@ async function debtsCard({ path, href, signal, may, reload }) {
       order_id ? link(what, `${href}/orders/${order_id}`) : what,
       reference,
       money(amount, tariff),
-      may("money:book") && button(t("debts.paid"), markPaid),
+      due_at
+        ? mutedText(t("debts.due", { time: time(due_at, zone) }))
+        : may("money:book") && button(t("debts.paid"), markPaid),
     ];
   });
   rows.push(...transferRefundRows(transfer_refunds.slice(0, ROWS_SHOWN), tariff));

@@ -147,9 +147,38 @@ impl Admin {
         key: IdempotencyKey,
         creditor: Creditor,
         amount: &str,
+        is_early: bool,
     ) -> Answer<responses::Applied> {
+        let is_profit = matches!(creditor, Creditor::Reseller { .. });
+        if is_profit && !is_early {
+            self.check_profits_are_due(event_id).await?;
+        }
+        let choice = (is_profit && is_early).then_some("a resale profit is paid before the event has ended");
+        let organiser = self.event_entry(event_id)?.organiser;
         let settle = move |amount| Service::SettleDebts { debts: vec![(creditor, amount)] };
-        self.run_with_typed_amount(event_id, key, amount, "still owed", settle).await
+        let record = Box::pin(self.run_with_typed_amount(event_id, key, amount, "still owed", settle));
+        self.choose_unsafely(&organiser, choice.as_slice(), record).await
+    }
+
+    async fn check_profits_are_due(&self, event_id: u64) -> Answer<()> {
+        match self.query(event_id, debts::profits_due_ms).await? {
+            Some(due_ms) => {
+                let reason = message!("money.early", self.zone(event_id).format_time(due_ms as i64));
+                Err(Problem::new(Reason::Conflict, reason).into())
+            }
+            None => Ok(()),
+        }
+    }
+
+    /// Refuses a transfer after which the sellers that it has paid would still be listed as unpaid.
+    async fn check_pays_all_profits(&self, event_id: u64, amount: i64) -> Answer<()> {
+        self.check_profits_are_due(event_id).await?;
+        if amount < self.query(event_id, |sale, _| sale.profit_owed()).await? {
+            let reason = "amount: pays only some of the resale profits, and names no seller, so one could be paid twice. \
+                 Record each payment with `onsale ctl money mark-paid`";
+            return Err(Problem::new(Reason::Conflict, reason).into());
+        }
+        Ok(())
     }
 
     /// Sends a command with an amount that a person typed. `limit` describes the maximum for the error message.
@@ -232,6 +261,9 @@ impl Admin {
         let mut service = request.into_service(&currency, provider, partner)?;
         if let Some(organiser) = organiser {
             self.direct_payout(event_id, &mut service, organiser.trim()).await?;
+        }
+        if let Service::RecordTransfer { transfer: Transfer::ResaleProfitPaid, amount: amount @ 1.., .. } = service {
+            self.check_pays_all_profits(event_id, amount).await?;
         }
         // A voucher is identified by a key that is derived from its code, which needs the sale's state.
         if let Service::RecordTransfer { transfer: Transfer::VoucherSold { key: voucher, .. }, amount, .. } =

@@ -86,6 +86,9 @@ pub struct DebtPaid {
     pub kind: DebtKind,
     /// The amount that was paid, such as 12.50. It may be a part of the debt.
     pub amount: String,
+    /// Pays a resale profit before the event has ended, although a refund of the resale would reverse it.
+    #[serde(default)]
+    pub early: bool,
 }
 
 #[derive(Debug, Deserialize, JsonSchema)]

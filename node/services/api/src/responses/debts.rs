@@ -34,6 +34,8 @@ pub struct Debt {
     pub order_id: Option<String>,
     /// The reference of the order's payment or of the voucher's sale.
     pub reference: String,
+    /// Set if it is not due yet. A resale profit is due when the event has ended.
+    pub due_at: Option<String>,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -137,6 +137,7 @@ console-curve-table = View as table
 console-curve-value = Value
 console-debts = Owed to buyers
 console-debts-amount = Amount
+console-debts-due = Due after the event, on { $time }
 console-debts-paid = Mark as paid
 console-debts-paid-hint = Confirm that the buyer has received { $amount }. This does not move any money.
 console-debts-refund = Refund to be paid by the seller

@@ -125,6 +125,7 @@ console-curve-table = 以表格显示
 console-curve-value = 数值
 console-debts = 应付购票人款项
 console-debts-amount = 金额
+console-debts-due = 活动结束后（{ $time }）到期
 console-debts-paid = 标记为已付
 console-debts-paid-hint = 请确认购票人已收到 { $amount }。此操作不会转账。
 console-debts-refund = 应由销售方支付的退款

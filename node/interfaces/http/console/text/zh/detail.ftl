@@ -280,6 +280,7 @@ console-detail-members-replaced = 该会员卡已补办：请出示新卡
 console-detail-members-same = 第 { $row } 行的会员或卡号相同。请删除一行，或分别填写会员号。
 console-detail-members-skipped = 已跳过前会员及其他会员类型。行：{ $rows }
 console-detail-members-undated = 没有截止日的会员将使用该会员类型的默认期限。行：{ $rows }
+console-detail-money-early = 退款会冲销转售收益，因此收益在活动结束时（{ $time }）才到期。请届时再支付，或使用 `onsale ctl money mark-paid --early`
 console-detail-money-most = 金额不能超过 { $amount }。
 console-detail-mapping-column = 映射指定了第 { $column } 列，但表格只有 { $width } 列。请更正列号
 console-detail-mapping-field = “{ $field }”不是此表格的字段。请使用 ignore 或以下之一：{ $fields }

@@ -7,7 +7,8 @@ use onsale_api::operation::Answer;
 use onsale_api::requests::{self, DebtQuery};
 use onsale_api::responses::{self, DebtList, DebtTotal, TransferRefund};
 use onsale_api::text::id_text;
-use onsale_domain::after_sale::Debt;
+use onsale_api::timestamp;
+use onsale_domain::after_sale::{Debt, EventStatus};
 use onsale_domain::ids::PartnerId;
 use onsale_domain::{Money, Payment, Sale};
 
@@ -80,13 +81,13 @@ impl Admin {
             id.is_none_or(|id| id == DebtKind::of(debt.creditor).1)
                 && (partner.is_none() || partner == payer(sale, debt))
         };
-        let list = self.query(event_id, move |sale, _| {
+        let list = self.query(event_id, move |sale, now_ms| {
             let (mut rows, mut count, mut total) = (Vec::new(), 0_u64, 0_i64);
             for debt in sale.debts().filter(|debt| is_wanted(sale, debt)) {
                 (count, total) = (count + 1, total.saturating_add(debt.amount));
                 // `count` and `total` cover all matching debts. Only `rows` is limited to the requested page.
                 if count > u64::from(query.offset) && rows.len() < ROWS_MAX {
-                    rows.push(row(sale, debt));
+                    rows.push(row(sale, debt, now_ms));
                 }
             }
             let DebtTotals { currency, unassigned, .. } = DebtTotals::read(sale);
@@ -111,6 +112,11 @@ impl Admin {
         });
         list.await
     }
+}
+
+/// Returns the event's end if it is still ahead. Until then, a cancellation or a refund can reverse a resale profit.
+pub(super) fn profits_due_ms(sale: &Sale, now_ms: u64) -> Option<u64> {
+    sale.event_ends_ms().filter(|at_ms| now_ms < *at_ms && sale.after_sale_header().status != EventStatus::Cancelled)
 }
 
 /// Returns the partner or counter that must pay a debt, or `None` for the platform.
@@ -161,7 +167,7 @@ fn transfer_rows(sale: &Sale, event_id: u64, order: Option<u128>) -> Vec<Transfe
     rows
 }
 
-fn row(sale: &Sale, debt: Debt) -> responses::Debt {
+fn row(sale: &Sale, debt: Debt, now_ms: u64) -> responses::Debt {
     let payer = payer(sale, &debt);
     let (kind, id) = DebtKind::of(debt.creditor);
     // Show the order's payment reference if there is one, except for a voucher, which keeps its own reference.
@@ -169,6 +175,7 @@ fn row(sale: &Sale, debt: Debt) -> responses::Debt {
     let reference = order
         .and_then(|id| sale.order(id))
         .map_or(debt.reference, |order| String::from_utf8_lossy(order.payment.as_bytes()).into_owned());
+    let due_ms = profits_due_ms(sale, now_ms).filter(|_| kind == DebtKind::ResaleProfit);
     responses::Debt {
         kind,
         debt_id: id_text(id),
@@ -176,5 +183,6 @@ fn row(sale: &Sale, debt: Debt) -> responses::Debt {
         partner_id: payer.map(|partner| partner.0),
         order_id: debt.order.map(|order| id_text(order.0)),
         reference,
+        due_at: due_ms.map(|at_ms| timestamp::format(at_ms as i64)),
     }
 }
