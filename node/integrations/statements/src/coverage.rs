@@ -11,6 +11,7 @@ use crate::{Options, Row};
 pub struct Days {
     periods: BTreeSet<(u64, u64)>,
     offset_s: i32,
+    last_row_ms: u64,
 }
 
 impl Days {
@@ -21,6 +22,7 @@ impl Days {
     /// Adds the row's day, unless its file states a period.
     pub fn add_row(&mut self, row: &Row, has_period: bool) {
         self.offset_s = row.offset_s;
+        self.last_row_ms = self.last_row_ms.max(row.at_ms);
         if !has_period {
             let local_ms = time::local_day(row.at_ms, row.offset_s) * DAY_MS;
             let from_ms = local_ms.saturating_add_signed(i64::from(row.offset_s) * -1000);
@@ -51,7 +53,8 @@ pub enum Scope {
 }
 
 impl Coverage {
-    pub fn new(days: Days, options: &Options) -> Self {
+    /// `saved_ms` is when the newest file was written. One that was downloaded during its last day ends there.
+    pub fn new(days: Days, saved_ms: Option<u64>, options: &Options) -> Self {
         let mut periods = Vec::<Range<u64>>::new();
         for (from_ms, until_ms) in days.periods {
             match periods.last_mut() {
@@ -61,7 +64,9 @@ impl Coverage {
         }
         // Without any rows, the period is unbounded. Otherwise empty statements would agree with any ledger.
         let from_ms = options.from_ms.or(periods.first().map(|it| it.start));
-        let until_ms = options.until_ms.or(periods.last().map(|it| it.end));
+        // A later row shows that the file's time is wrong.
+        let saved_ms = saved_ms.filter(|at_ms| *at_ms > days.last_row_ms.max(from_ms.unwrap_or(0)));
+        let until_ms = options.until_ms.or(periods.last().map(|it| it.end.min(saved_ms.unwrap_or(u64::MAX))));
         Self {
             periods,
             period: from_ms.unwrap_or(0)..until_ms.unwrap_or(u64::MAX),

@@ -4,7 +4,8 @@ mod debits;
 mod tally;
 
 use std::io;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
+use std::time::UNIX_EPOCH;
 
 use onsale_sheets::mapping::Mappings;
 
@@ -20,7 +21,8 @@ use tally::Tally;
 pub struct Options {
     /// The start of the period in Unix time. The default is the start of the statements' first day.
     pub from_ms: Option<u64>,
-    /// The exclusive end of the period. The default is the end of the statements' last day.
+    /// The exclusive end of the period. The default is the end of the statements' last day, or the earlier time at which
+    /// a provider's file was saved.
     pub until_ms: Option<u64>,
     /// A movement this close to midnight may be in the neighbouring statement. The default is ten minutes.
     pub grace_ms: u64,
@@ -155,7 +157,12 @@ fn read_all(
     }
     // A bank statement does not stand in for the provider's statement of that day.
     if provider_days.is_empty() {
-        return Ok((Coverage::new(bank_days, options), readings));
+        return Ok((Coverage::new(bank_days, None, options), readings));
     }
-    Ok((Coverage::new(provider_days, options), readings))
+    Ok((Coverage::new(provider_days, files.iter().filter_map(|it| saved_ms(it)).max(), options), readings))
+}
+
+fn saved_ms(file: &Path) -> Option<u64> {
+    let saved = file.metadata().ok()?.modified().ok()?;
+    saved.duration_since(UNIX_EPOCH).ok()?.as_millis().try_into().ok()
 }

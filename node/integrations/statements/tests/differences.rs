@@ -152,6 +152,21 @@ fn missing_day_is_reported_once_and_period_edges_are_ignored() {
 }
 
 #[test]
+fn statement_that_was_saved_during_its_day_ends_there() {
+    const HOUR: u64 = 3_600_000;
+    let orders = [order("listed", NOON), order("lost", NOON + HOUR), order("later", NOON + 3 * HOUR)];
+    // A file cannot have been saved before its own rows, so that time is ignored.
+    for (saved_ms, missing) in [(NOON + 2 * HOUR, 1), (NOON + DAY, 2), (NOON - HOUR, 2)] {
+        let file = tempfile::NamedTempFile::new().unwrap();
+        std::fs::write(&file, format!("time,kind,payment,id,amount,currency,fee\n{}", charge("listed", NOON))).unwrap();
+        file.as_file().set_modified(std::time::UNIX_EPOCH + std::time::Duration::from_millis(saved_ms)).unwrap();
+        let (files, orders) = ([file.path().to_owned()], orders.iter().cloned().map(Ok));
+        let (summary, _) = reconcile(&files, orders, &Options::default(), &Default::default(), drop).unwrap();
+        assert_eq!((summary.differences[&WithUsOnly], summary.outside), (missing, 2 - missing));
+    }
+}
+
+#[test]
 fn an_empty_statement_does_not_agree_with_paid_orders() {
     let (diffs, _) = run(&[String::new()], &[order("a", NOON)]);
     assert_eq!(kinds(&diffs), [("", DayMissing)]);
