@@ -162,7 +162,7 @@ features! {
     5 FairRooms "A new waiting room has a slow lane, one limit for each inbox, and aliases in its evidence.";
     5 BuyersAcrossEvents "A buyer's limits count merged addresses together, and a shared code's in all its events.";
     5 NamedVisitors "With high demand, every partner's visitors give their names, and buy only for those people.";
-    5 ClosedChannelsQueue "Nobody joins a waiting room through a channel whose quota is zero.";
+    5 QueueQuotas "A waiting room refuses a channel whose quota is zero, and admits only for what its visitors' quotas allow.";
     5 CardPlaces "A yearly card takes a place when it enters, and that of a new membership needs one.";
     5 BookingDays "A bank transfer that was booked in time buys its seats although it is recorded later.";
     5 RefundPayees "A payment records which order each refund is for, so a lost dispute takes it off that order.";

@@ -104,7 +104,7 @@ impl RoomView {
         let room = sale.room()?;
         let (plan, counts) = (room.plan(), sale.counts());
         // Admission counts only the tickets that are already on sale.
-        let (free, later) = sale.tickets_left(now_ms);
+        let (free, later) = sale.tickets_for_visitors(now_ms);
         Some(RoomView {
             applied_index,
             now_ms: sale.now_ms(),

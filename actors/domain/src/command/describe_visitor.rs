@@ -30,7 +30,7 @@ impl Sale {
         // message.
         let is_waitlisted = match status.turn {
             QueueState::Lobby | QueueState::Admitted { .. } => false,
-            QueueState::Waiting { .. } => self.tickets_left(self.now_ms).0 < u32::from(status.party),
+            QueueState::Waiting { .. } => self.tickets_for_visitors(self.now_ms).0 < u32::from(status.party),
             QueueState::Served | QueueState::Expired | QueueState::Left | QueueState::Removed { .. } => {
                 return no_seats();
             }

@@ -40,11 +40,15 @@ impl Sale {
         }
         // Such a visitor could buy nothing, and would take the turn of one who can.
         let is_shut_out = self.rules().channels.iter().any(|it| it.channel == request.channel && it.cap == 0);
-        if is_shut_out && self.has(Feature::ClosedChannelsQueue) && self.is_newcomer(visitor, request.partner) {
+        if is_shut_out && self.has(Feature::QueueQuotas) && self.is_newcomer(visitor, request.partner) {
             return Err(Rejection::ChannelQuota { left: 0 });
         }
         let arrival = Arrival { visitor, partner: request.partner, channel: request.channel, class, party };
+        let is_first = self.room().is_some_and(|room| room.visitor_counts().joined == 0);
         let done = self.update_room(|room, now_ms| room.join(&arrival, now_ms).map(|_| ()))?;
+        if self.has(Feature::QueueQuotas) && (is_first || !self.after_sale_header().room_options.channels.is_empty()) {
+            self.after_sale.header.room_options.channels.insert(request.channel);
+        }
         self.ration_passes();
         Ok(done)
     }

@@ -11,7 +11,7 @@ impl Sale {
         if phase != Phase::Open {
             return Err(Rejection::NotOnSale { phase });
         }
-        let (available, _) = self.tickets_left(self.now_ms);
+        let (available, _) = self.tickets_for_visitors(self.now_ms);
         let (mut admitted, mut until_ms) = (Vec::new(), 0);
         let done = self.update_room(|room, now_ms| {
             until_ms = now_ms.saturating_add(room.plan().pass_ttl_ms.into());

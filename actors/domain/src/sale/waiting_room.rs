@@ -44,6 +44,17 @@ impl Sale {
         Ok(self.done(0, SeatRuns::default()))
     }
 
+    /// Works like `tickets_left`, within the largest quota among the visitors' channels. Otherwise the whole queue would
+    /// lose its turns to tickets that are kept for other sellers.
+    pub fn tickets_for_visitors(&self, now_ms: u64) -> (u32, u32) {
+        let (available, later) = self.tickets_left(now_ms);
+        if self.rules().channels.is_empty() {
+            return (available, later);
+        }
+        let quotas = self.after_sale_header().room_options.channels.iter().map(|it| self.seating.quota_left(*it));
+        (quotas.max().map_or(available, |quota| quota.min(available)), later)
+    }
+
     /// Shrinks the passes of a fair room once some of its waiting visitors could take all tickets from the others.
     pub(crate) fn ration_passes(&mut self) {
         let Some(tickets) = self.after_sale_header().room_options.scarce_pass_tickets else {
@@ -69,6 +80,9 @@ impl Sale {
         let visitor = VisitorId(params.buyer.0);
         let result = match (&self.room, params.token) {
             (None, _) => Ok(()),
+            (Some(room), None) if self.has_named_passes() => {
+                room.check_pass(visitor, partner, seats).and_then(|()| room.check_party(visitor, partner, seats))
+            }
             (Some(room), None) => room.check_pass(visitor, partner, seats),
             (Some(room), Some(token)) => room.check_external_token(visitor, partner, token, seats, self.now_ms),
         };
@@ -80,6 +94,12 @@ impl Sale {
             refusal => refusal.into(),
         })?;
         self.check_visitor_limit(params, (partner, channel), seats)
+    }
+
+    /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have several.
+    #[inline]
+    fn has_named_passes(&self) -> bool {
+        self.is_high_demand() && self.has(Feature::NamedVisitors) && !self.seating.has_inventory()
     }
 
     /// Checks a visitor's tickets of all turns. A partner's own waiting room sets the limit of its tokens.

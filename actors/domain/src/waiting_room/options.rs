@@ -1,6 +1,9 @@
 //! The waiting-room options that shops display and enforce, and the stricter plan for high-demand events.
 
+use std::collections::BTreeSet;
+
 use super::{LaneRules, Plan};
+use crate::ids::ChannelId;
 
 /// The maximum number of tickets per person for a high-demand event.
 pub const HIGH_DEMAND_TICKETS: u16 = 4;
@@ -27,9 +30,11 @@ pub struct RoomOptions {
     pub has_appended_lane: bool,
     /// The tickets to which passes shrink when there are too few for everybody who waits.
     pub scarce_pass_tickets: Option<u16>,
+    /// The channels through which visitors have joined. It stays empty if any joined before `Feature::QueueQuotas`.
+    pub channels: BTreeSet<ChannelId>,
 }
 
-stored!(RoomOptions: [720: 1 is_fair, 2 has_appended_lane, 3 scarce_pass_tickets] is_high_demand message alias_secret);
+stored!(RoomOptions: [720: 1 is_fair, 2 has_appended_lane, 3 scarce_pass_tickets, 4 channels] is_high_demand message alias_secret);
 
 impl Plan {
     /// Returns this plan with smaller passes and a slow lane. The other lanes keep their proportions.

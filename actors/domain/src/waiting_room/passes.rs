@@ -119,6 +119,13 @@ impl WaitingRoom {
         if tickets <= u32::from(left) { Ok(()) } else { Err(Refusal::PassSpent { left }) }
     }
 
+    /// Checks that this many more tickets do not exceed the party with which an admitted visitor joined.
+    pub(crate) fn check_party(&self, visitor: VisitorId, partner: PartnerId, tickets: u32) -> Result<(), Refusal> {
+        let (number, entry) = self.visitors.find(visitor, partner).ok_or(Refusal::NotAdmitted)?;
+        let left = u16::from(entry.party).saturating_sub(self.passes.get(&number).map_or(0, |it| it.spent));
+        if tickets <= u32::from(left) { Ok(()) } else { Err(Refusal::PassSpent { left }) }
+    }
+
     /// Works like `check_pass` for a token from a partner's own waiting room.
     pub fn check_external_token(
         &self,

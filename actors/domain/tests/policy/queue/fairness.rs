@@ -1,7 +1,7 @@
 //! Tests a fair room: its slow lane, its smaller passes, and the aliases that every new room has.
 
 use onsale_domain::command::{HoldLine, PlaceHold, SetRoom};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId};
 use onsale_domain::rules::ChannelRules;
 use onsale_domain::waiting_room::options::SLOW_CLASS;
 
@@ -13,6 +13,13 @@ fn set_fairness(shop: &mut Shop, is_fair: bool) {
 
 fn arrive(shop: &mut Shop, visitor: u128, class: u8) {
     shop.run(Command::JoinRoom { visitor: VisitorId(visitor), class, party: 1 });
+}
+
+fn hold_one(shop: &mut Shop) -> Result<(), Rejection> {
+    let (hold, lines) = (HoldId(shop.next_id()), &[HoldLine::General { section: 1, quantity: 1 }]);
+    let buyer = BuyerId(ADA.0);
+    let place = PlaceHold { hold, buyer, ttl_ms: 0, lines, seats: &[], sections: &[], token: None, options: None };
+    shop.apply(Command::PlaceHold(place))
 }
 
 fn weights(sale: &Sale) -> Vec<u32> {
@@ -97,15 +104,9 @@ fn visitor_who_joins_again_has_the_limit_of_one_pass() {
     arrive(shop, ADA.0, 0);
     admit(shop);
     shop.sale = Sale::restore(shop.sale.export()).unwrap();
-    let hold = |shop: &mut Shop| {
-        let (hold, lines) = (HoldId(shop.next_id()), &[HoldLine::General { section: 1, quantity: 1 }]);
-        let buyer = BuyerId(ADA.0);
-        let place = PlaceHold { hold, buyer, ttl_ms: 0, lines, seats: &[], sections: &[], token: None, options: None };
-        shop.apply(Command::PlaceHold(place))
-    };
-    assert_eq!(hold(shop), Err(Rejection::LimitPerBuyer { limit: 2, already: 2 }));
+    assert_eq!(hold_one(shop), Err(Rejection::LimitPerBuyer { limit: 2, already: 2 }));
     shop.refund(order, &[0]).unwrap();
-    hold(shop).unwrap();
+    hold_one(shop).unwrap();
 }
 
 #[test]
@@ -116,6 +117,7 @@ fn high_demand_sells_only_to_people_who_were_named_in_the_queue() {
     join(shop, ADA.0, &["Ada"]).unwrap();
     admit(shop);
     let hold = shop.hold(0, 1, "");
+    assert_eq!(hold_one(shop), Err(Rejection::PassSpent { left: 0 }));
     for (name, result) in [("Bob", Err(Rejection::NamesDiffer)), ("Ada", Ok(()))] {
         let (order, holders) = (OrderId(hold.0), vec![(0, with_document(name))]);
         assert_eq!(
@@ -126,13 +128,22 @@ fn high_demand_sells_only_to_people_who_were_named_in_the_queue() {
 }
 
 #[test]
-fn channel_without_a_quota_adds_no_visitors() {
+fn visitors_join_and_are_admitted_only_within_their_channels_quota() {
     let shop = &mut with_lobby(NEWEST_LEVEL);
-    let mut rules = shop.sale.rules().clone();
-    let closed =
-        |channel| ChannelRules { channel: onsale_domain::ids::ChannelId(channel), floor: 0, cap: 0, hold_ttl_ms: 0 };
-    rules.channels = vec![closed(0), closed(1)];
-    shop.run(Command::SetRules(Box::new(rules)));
-    let join = Command::JoinRoom { visitor: ADA, class: 0, party: 1 };
-    assert_eq!(shop.apply(join), Err(Rejection::ChannelQuota { left: 0 }));
+    let set_cap = |shop: &mut Shop, cap| {
+        let mut rules = shop.sale.rules().clone();
+        rules.channels = [0, 1].map(|it| ChannelRules { channel: ChannelId(it), floor: 0, cap, hold_ttl_ms: 0 }).into();
+        shop.run(Command::SetRules(Box::new(rules)));
+    };
+    set_cap(shop, 0);
+    let join = Command::JoinRoom { visitor: ADA, class: 0, party: 2 };
+    assert_eq!(shop.apply(join.clone()), Err(Rejection::ChannelQuota { left: 0 }));
+    set_cap(shop, 1);
+    shop.run(join);
+    shop.sale = Sale::restore(shop.sale.export()).unwrap();
+    admit(shop);
+    assert!(matches!(status(shop).turn, QueueState::Waiting { .. }));
+    set_cap(shop, 2);
+    admit(shop);
+    assert!(matches!(status(shop).turn, QueueState::Admitted { .. }));
 }

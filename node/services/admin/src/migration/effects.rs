@@ -56,8 +56,8 @@ fn effects(feature: Feature) -> Vec<Effect> {
         FairRooms => vec![],
         BuyersAcrossEvents => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
         NamedVisitors => when(|sale, _| is_selling(sale) && sale.is_high_demand()),
-        ClosedChannelsQueue => when(|sale, _| {
-            is_selling(sale) && sale.room().is_some() && sale.rules().channels.iter().any(|it| it.cap == 0)
+        QueueQuotas => when(|sale, _| {
+            is_selling(sale) && sale.room().is_some() && !sale.rules().channels.is_empty()
         }),
         CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
         ResalesWithinLimit => when(|sale, _| resells(sale) && sale.limits_inboxes()),

@@ -116,7 +116,7 @@ impl Simulation<'_> {
     fn active_room(&self) -> Option<&WaitingRoom> {
         let room = self.sale.room()?;
         let is_open = self.sale.phase() == Phase::Open && room.is_open() && !room.is_paused();
-        let (free, later) = self.sale.tickets_left(self.now_ms);
+        let (free, later) = self.sale.tickets_for_visitors(self.now_ms);
         let has_seats = later > 0 || room.can_admit(free);
         (is_open && room.visitor_counts().waiting > 0 && has_seats).then_some(room)
     }
@@ -167,7 +167,7 @@ impl Simulation<'_> {
         let real = [plan.ceilings.per_minute, self.inputs.intent.peak_per_minute];
         let real = real.into_iter().flatten().min();
         let ceilings = AdmissionLimits { per_minute: self.settings.per_minute.or(real), ..plan.ceilings };
-        let (free, _) = self.sale.tickets_left(self.now_ms);
+        let (free, _) = self.sale.tickets_for_visitors(self.now_ms);
         let admitter = &mut self.admitter;
         let pace = admitter.pace.get_or_insert_with(|| AdmissionPacer::new(ceilings));
         pace.set_ceilings(ceilings);
