@@ -70,6 +70,8 @@ impl SessionService for Sessions {
         let header = |name| request.metadata().get(name)?.to_str().ok();
         let trace_parent = partners.tracer.asked(header(TRACE_HEADER), || header(STATE_HEADER));
         let mut splitter = Splitter::new(identity, Arc::clone(&partners.pass_keys));
+        let screen = partners.clone();
+        splitter.slow_joins(move |sale| screen.challenges_everybody(sale, identity.partner));
         if caller.organiser_scope() != OrganiserScope::default() {
             let (partners, caller) = (partners.clone(), caller.clone());
             splitter.restrict(move |sale| partners.check_visible(&caller, sale).is_ok());

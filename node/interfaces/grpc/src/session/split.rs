@@ -18,6 +18,7 @@ use onsale_auth::pass::PassKeys;
 use onsale_domain::command::CommandKind;
 use onsale_domain::ids::SaleId;
 use onsale_domain::rejection::{PassFault, Rejection};
+use onsale_domain::waiting_room::options::SLOW_CLASS;
 use onsale_engine::input::{self, CallerIdentity};
 use onsale_engine::shedding::Shedder;
 use onsale_proto::channel::v1::FailureReason;
@@ -25,6 +26,8 @@ use onsale_proto::channel::v1::FailureReason;
 use crate::policy;
 
 pub(crate) const CALL_HEADER_LEN: usize = 32;
+/// In a join's body, the priority class follows the visitor's ID.
+const JOIN_CLASS_AT: usize = 16;
 /// Up to this many slots are searched linearly. Above that, `slot_by_sale` is used.
 const LINEAR_MAX: usize = 8;
 /// Another message may join the collected calls only below these sizes: for any one sale, and for all.
@@ -72,6 +75,8 @@ pub struct Splitter {
     is_visible: Option<Box<dyn Fn(SaleId) -> bool + Send + Sync>>,
     /// The event of this message that has last passed that check.
     last_visible: Option<SaleId>,
+    /// Tells whether all of the caller's visitors to an event must solve a CAPTCHA.
+    needs_captcha: Option<Box<dyn Fn(SaleId) -> bool + Send + Sync>>,
     slots: Vec<Slot>,
     /// The calls in arrival order. `records` has their records in the same order.
     items: Vec<Item>,
@@ -92,6 +97,7 @@ impl Splitter {
             last_join: None,
             is_visible: None,
             last_visible: None,
+            needs_captcha: None,
             slots: Vec::new(),
             items: Vec::new(),
             records: Vec::new(),
@@ -105,6 +111,11 @@ impl Splitter {
     /// Refuses later packed calls with UNKNOWN_EVENT unless their event is visible.
     pub(crate) fn restrict(&mut self, is_visible: impl Fn(SaleId) -> bool + Send + Sync + 'static) {
         self.is_visible = Some(Box::new(is_visible));
+    }
+
+    /// Gives later packed joins the slow class where they would need a CAPTCHA, which they cannot carry.
+    pub(crate) fn slow_joins(&mut self, needs_captcha: impl Fn(SaleId) -> bool + Send + Sync + 'static) {
+        self.needs_captcha = Some(Box::new(needs_captcha));
     }
 
     /// Applies load shedding to the next message, if the node is shedding.
@@ -302,6 +313,9 @@ impl Splitter {
         let start = self.records.len();
         self.records.extend_from_slice(&header);
         self.records.extend_from_slice(body);
+        if kind == CommandKind::JoinRoom && self.needs_captcha.as_ref().is_some_and(|it| it(sale)) {
+            self.records[start + record::HEADER_LEN + JOIN_CLASS_AT] = SLOW_CLASS;
+        }
         if let Some(pass) = pass {
             let keys = self.keys.as_ref();
             let result = input::verify_pass(&mut self.records, start, sale, pass, keys);

@@ -98,10 +98,14 @@ impl Partners {
             return;
         }
         let verdict = self.risk.judge(&JoinAttempt { event, partner, visitor, address, device, now: Instant::now() });
-        let captcha = self.config.captchas.find(event, partner);
-        if verdict != Verdict::Welcome || captcha.is_some_and(|it| it.config.asks == ChallengeScope::Everybody) {
+        if verdict != Verdict::Welcome || self.challenges_everybody(event, partner) {
             message.priority_class = SLOW_CLASS.into();
         }
+    }
+
+    /// Returns whether all of a partner's visitors must solve a CAPTCHA.
+    pub(crate) fn challenges_everybody(&self, event: SaleId, partner: PartnerId) -> bool {
+        self.config.captchas.find(event, partner).is_some_and(|it| it.config.asks == ChallengeScope::Everybody)
     }
 
     /// Determines the visitor's challenge. `flag_hardness` is set if a feature flag also challenges low-risk visitors.

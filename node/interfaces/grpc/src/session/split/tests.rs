@@ -168,6 +168,20 @@ fn invalid_length_is_refused_and_ends_the_message() {
 }
 
 #[test]
+fn join_that_would_need_a_captcha_gets_the_slow_class() {
+    let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
+    splitter.slow_joins(|sale| sale == SaleId(2));
+    let packed = [1, 2].map(|sale| call(CommandKind::JoinRoom, 1, sale, &[1; 17])).concat();
+    assert_eq!(splitter.collect_packed(&packed, 100, 50), Ok(2));
+    let sales = splitter.take_sales();
+    let classes = sales.iter().map(|it| match record::decode(&it.records, &mut Scratch::default()).unwrap().command {
+        Command::JoinRoom { class, .. } => class,
+        other => panic!("{other:?}"),
+    });
+    assert!(classes.eq([1, SLOW_CLASS]));
+}
+
+#[test]
 fn calls_beyond_capacity_are_busy() {
     let mut splitter = Splitter::new(STAMP, Arc::new(NoPassKeys));
     let packed: Vec<u8> = (0..5).flat_map(|call_id| release(call_id, 1)).collect();
