@@ -10,7 +10,7 @@ mod places;
 mod presale;
 
 pub use benefits::{Member, Visit};
-pub use cards::{Card, CardChange, CardSelection, CardStatus, PlanCards};
+pub use cards::{Card, CardChange, CardSelection, CardStatus, PlanCards, Redating};
 pub use period::{Day, Period, Term};
 
 use std::collections::BTreeSet;
@@ -52,8 +52,17 @@ pub struct Plan {
 /// The argument of `ChangeMemberships`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum MembershipChange {
-    Plan { plan: Arc<Plan> },
-    Cards { cards: Vec<CardChange> },
+    Plan {
+        plan: Arc<Plan>,
+    },
+    Cards {
+        cards: Vec<CardChange>,
+    },
+    /// Changes of older cards, which an undo of this committed import reverses. Needs `Feature::UndoneCardDates`.
+    ImportedDates {
+        import: u128,
+        cards: Vec<CardChange>,
+    },
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -72,7 +81,7 @@ pub struct Memberships {
 }
 
 stored!(Plan: class term tickets_per_event [722: 1 needs_place] entry offsets);
-stored!(MembershipChange: 1 Plan { plan }, 2 Cards { cards });
+stored!(MembershipChange: 1 Plan { plan }, 2 Cards { cards }, 3 ImportedDates { import cards });
 stored!(Memberships: plan cards last_day classes claims holds_by_card cards_by_hold visits);
 
 impl Plan {

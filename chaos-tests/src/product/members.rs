@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use onsale_domain::command::{Command, PlaceHold, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::memberships::{CardChange, Member, MembershipChange, Plan, Term, Visit};
+use onsale_domain::memberships::{CardChange, Member, MembershipChange, Period, Plan, Term, Visit};
 use onsale_domain::price::PurchaseOptions;
 use onsale_domain::{Feature, Sale};
 
@@ -60,6 +60,10 @@ fn is_public(hold: HoldId, buyer: BuyerId) -> bool {
 fn manage(d: &Draw<'_>) -> Option<()> {
     let plan = Plan { class: word("club"), term: Term::FromPurchase { months: 12 }, tickets_per_event: 2, needs_place: d.sale.has(Feature::CardPlaces), entry: None, offsets: Vec::new() };
     let change = match d.order() {
+        Some(order) if d.sale.has(Feature::UndoneCardDates) && d.one_in(2) => MembershipChange::ImportedDates {
+            import: d.sale.extensions().imports.last().map_or(0, |it| it.id),
+            cards: vec![CardChange { order, place: 0, period: Some(Period { first: 1, last: d.pick([2, 60_000])? }), is_ended: None }],
+        },
         Some(order) => MembershipChange::Cards { cards: vec![CardChange { order, place: 0, period: None, is_ended: Some(d.one_in(2)) }] },
         None => MembershipChange::Plan { plan: Arc::new(plan) },
     };

@@ -113,8 +113,10 @@ fn imported_members_follow_their_customers() {
         9;Cy;Old;;;Lapsed;\n";
     let import = |file: &str| node.post(&format!("{path}/import"), file)["added"].take();
     assert_eq!([import(file), import(file)], [2, 0]);
-    let history = node.get(&format!("/v1/events/{plan}/imports"));
-    assert!(text(&history["imports"][0]["undo_note"]).contains("older cards stay"));
+    let wrong = format!("{}10;Di;New;di@buyer.example;31/12/2090;Current;88003\n", file.replace("2020", "2090"));
+    let wrong = text(&node.post(&format!("{path}/import"), &wrong)["import_id"]);
+    let undone = node.post(&format!("/v1/events/{plan}/imports/{wrong}/undo"), "");
+    assert_eq!(undone["undo_note"], Value::Null);
     assert_eq!(scan(node, event, "88002"), "invalid_time");
     let exported = node.call("GET", &format!("{path}/export"), "").text().to_string();
     assert_eq!(import(&exported), 0);

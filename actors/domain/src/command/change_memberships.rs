@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::service::{SeatsResult, check_len, no_seats};
+use crate::features::Feature;
 use crate::memberships::MembershipChange;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
@@ -20,10 +21,15 @@ impl Sale {
                 }
                 self.memberships_mut().plan = Some(Arc::clone(plan));
             }
-            MembershipChange::Cards { cards } => {
+            MembershipChange::Cards { cards } | MembershipChange::ImportedDates { cards, .. } => {
                 check_len(cards.len(), CARDS_MAX)?;
                 if !is_plan || cards.iter().filter_map(|it| it.period).any(|it| it.first > it.last) {
                     return Err(Rejection::RulesInvalid);
+                }
+                if let MembershipChange::ImportedDates { import, .. } = change
+                    && self.has(Feature::UndoneCardDates)
+                {
+                    self.record_redatings(*import, cards);
                 }
                 for card in cards {
                     self.change_member_card(card);

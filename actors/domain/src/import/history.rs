@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use super::{Item, Manifest};
 use crate::ids::{OrderId, SaleId};
+use crate::memberships::{CardChange, Redating};
 use crate::outcome::SeatRun;
 use crate::sale::Sale;
 
@@ -27,10 +28,12 @@ pub struct Record {
     pub card_issuer: Option<SaleId>,
     /// House seats with their purpose.
     pub blocks: Vec<(String, Vec<SeatRun>)>,
+    /// The older cards whose dates it changed, or `None` if that was not recorded.
+    pub redated: Option<Vec<Redating>>,
     pub undone_at_ms: Option<u64>,
 }
 
-stored!(Record: id at_ms events orders tickets vouchers card_issuer blocks undone_at_ms);
+stored!(Record: id at_ms events orders tickets vouchers card_issuer blocks [723: 1 redated] undone_at_ms);
 
 impl Sale {
     pub fn import_record(&self, id: u128) -> Option<&Arc<Record>> {
@@ -60,6 +63,14 @@ impl Sale {
         }
         record.orders.sort_unstable();
         self.put_import_record(record);
+    }
+
+    /// Notes the dates that these changes of an import are about to replace.
+    pub(crate) fn record_redatings(&mut self, id: u128, cards: &[CardChange]) {
+        if let Some(mut record) = self.import_record(id).map(|it| Record::clone(it)) {
+            record.redated.get_or_insert_default().extend(cards.iter().filter_map(|it| self.redating(it)));
+            self.put_import_record(record);
+        }
     }
 
     pub(super) fn put_import_record(&mut self, record: Record) {

@@ -65,6 +65,9 @@ impl Part for Undo {
         for (purpose, seats) in &record.blocks {
             sale.withdraw_block(purpose, seats, cx.changes);
         }
+        for redating in record.redated.iter().flatten().rev() {
+            sale.undo_redating(redating);
+        }
         record.undone_at_ms = Some(sale.now_ms);
         sale.put_import_record(record);
     }

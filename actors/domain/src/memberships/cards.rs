@@ -35,6 +35,15 @@ pub struct CardChange {
     pub is_ended: Option<bool>,
 }
 
+/// The dates that an import gave to a card that existed already.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Redating {
+    order: OrderId,
+    place: u16,
+    before: Period,
+    after: Period,
+}
+
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum CardStatus {
     Active,
@@ -87,6 +96,7 @@ pub struct PlanCards {
 
 stored!(Record: period [870: 1 ended_on] is_ended renewed_by);
 stored!(CardChange: order place period is_ended);
+stored!(Redating: order place before after);
 stored!(CardStatus: 1 Active, 2 Upcoming, 3 Expired, 4 Ended, 5 Suspended);
 stored!(Card: key order number generation number_generation period status can_renew contact holder);
 stored!(CardSelection: 1 Contacts { numbers }, 2 Code { text }, 3 Words { text });
@@ -254,6 +264,21 @@ impl Sale {
             let all = self.memberships_mut();
             all.put_card((order, new.number.place), Record::new(Period { last, ..new.period }));
             all.put_card((old.order, old.number.place), Record { renewed_by: Some(order), ..Record::new(old.period) });
+        }
+    }
+
+    /// Returns what a change would do to a card's dates, if anything.
+    pub(crate) fn redating(&self, change: &CardChange) -> Option<Redating> {
+        let CardChange { order, place, period, .. } = *change;
+        let (before, after) = (self.card_record(order, place)?.period, period?);
+        (before != after).then_some(Redating { order, place, before, after })
+    }
+
+    /// Gives a card its earlier dates, unless they have been changed again.
+    pub(crate) fn undo_redating(&mut self, redating: &Redating) {
+        let Redating { order, place, before, after } = *redating;
+        if self.card_record(order, place).is_some_and(|it| it.period == after) {
+            self.change_member_card(&CardChange { order, place, period: Some(before), is_ended: None });
         }
     }
 

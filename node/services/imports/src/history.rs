@@ -41,7 +41,7 @@ impl PastImport {
             imported_at: timestamp::format(record.at_ms as i64),
             event_ids: record.events.iter().map(|it| it.0).collect(),
             tickets: record.tickets,
-            undo_note: (is_membership_plan && record.tickets > 0).then_some(DATES_STAY),
+            undo_note: (is_membership_plan && record.tickets > 0 && record.redated.is_none()).then_some(DATES_STAY),
             vouchers: record.vouchers.len(),
             house_seats: blocked.map(|run| u32::from(run.count)).sum(),
             undone_at: record.undone_at_ms.map(|at_ms| timestamp::format(at_ms as i64)),

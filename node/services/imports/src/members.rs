@@ -67,6 +67,8 @@ pub struct MemberImport {
     pub report: ImportReport,
     pub changes: Changes,
     pub cards: Vec<CardChange>,
+    /// The changes of cards that exist already.
+    pub older_cards: Vec<CardChange>,
 }
 
 /// Finds a card by the number that an export gives it.
@@ -142,7 +144,7 @@ pub fn read(
         without_email: Vec::new(),
         undated: Vec::new(),
         redated: Vec::new(),
-        import: MemberImport { report, changes: Changes::new(seller), cards: Vec::new() },
+        import: MemberImport { report, changes: Changes::new(seller), cards: Vec::new(), older_cards: Vec::new() },
     };
     let mut skipped = Vec::new();
     let this_plan = format!("type:{}", plan.class.as_str());
@@ -244,7 +246,7 @@ impl Reader<'_> {
         let change = CardChange { order, place, period: Some(period), is_ended: None };
         if sale.issued_ticket_count(order) > 0 {
             if old.is_some_and(|it| it != period) {
-                self.import.cards.push(change);
+                self.import.older_cards.push(change);
                 self.redated.push(row.number);
                 self.import.report.added += 1;
             } else {

@@ -15,7 +15,7 @@ import { t, timeElement } from "../text.js";
  */
 export function importHistory(page, eventId, imports, ticketKind) {
   /** @param {Api["PastImport"]} past */
-  function row({ import_id, imported_at, event_ids, tickets, vouchers, house_seats, undone_at }) {
+  function row({ import_id, imported_at, event_ids, tickets, vouchers, house_seats, undone_at, undo_note }) {
     const kind = tickets ? ticketKind : vouchers ? "vouchers" : "house-seats";
     const here = t(`import.${kind}.count`, { count: tickets || vouchers || house_seats });
     const what = event_ids.length > 1 ? t("import.history.dates", { here, count: event_ids.length - 1 }) : here;
@@ -25,7 +25,7 @@ export function importHistory(page, eventId, imports, ticketKind) {
         [h("p", {}, h("strong", {}, what)), h("p", {}, t(`import.undo.${kind}`))],
         async (_, key) => {
           await send("POST", `/v1/events/${eventId}/imports/${import_id}/undo`, undefined, key);
-          notify(t(kind === "members" ? "import.undo.done.members" : "import.undo.done"));
+          notify(t(undo_note ? "import.undo.done.members" : "import.undo.done"));
           page.reload();
         },
         submit(t("import.undo.title"), "danger"),

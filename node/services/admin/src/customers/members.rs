@@ -124,6 +124,21 @@ impl Admin {
         Ok(())
     }
 
+    /// Changes older cards as a part of an import, if it has added any, so that an undo restores their dates.
+    pub(crate) async fn redate_cards(&self, event_id: u64, import: Option<u128>, cards: &[CardChange]) -> Answer<()> {
+        let is_recorded = onsale_domain::Feature::UndoneCardDates.is_active_at(self.map().log_level());
+        let Some(import) = import.filter(|_| is_recorded) else {
+            return self.change_cards(event_id, cards).await;
+        };
+        // An empty list is recorded too, which tells the import from those of earlier releases.
+        for start in (0..cards.len().max(1)).step_by(CARDS_PER_COMMAND) {
+            let cards = Vec::from_iter(cards[start..].iter().take(CARDS_PER_COMMAND).copied());
+            let change = MembershipChange::ImportedDates { import, cards };
+            self.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
+        }
+        Ok(())
+    }
+
     pub async fn list_members(&self, event_id: u64, query: MemberQuery) -> Answer<MemberList> {
         self.matching_members(event_id, query, PAGE_SIZE).await
     }

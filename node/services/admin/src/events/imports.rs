@@ -99,7 +99,7 @@ impl Admin {
             }
             if report.added > 0 {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                report.import_id = Some(self.commit_import(changes).await?);
+                report.import_id = Some(id_text(self.commit_import(changes).await?));
                 self.note_import_mapping(&organiser, &mappings, &report).await;
                 if as_gift_cards {
                     self.await_delivery(event_id).await;
@@ -135,11 +135,14 @@ impl Admin {
             import.report.must_be_clean()?;
             self.save_import_mapping(&organiser, &mappings, &import.report).await?;
             self.change_cards(event_id, &import.cards).await?;
+            let mut import_id = None;
             if import.has_orders() {
                 self.add_shop_partner().await.map_err(map_change_failed)?;
-                import.report.import_id = Some(self.commit_import(import.changes).await?);
+                import_id = Some(self.commit_import(import.changes).await?);
+                import.report.import_id = import_id.map(id_text);
                 self.note_import_mapping(&organiser, &mappings, &import.report).await;
             }
+            self.redate_cards(event_id, import_id, &import.older_cards).await?;
         }
         Ok(import.report)
     }
@@ -272,7 +275,7 @@ impl Admin {
     }
 
     /// Returns once this node's replicas have applied or aborted the import, with its ID.
-    async fn commit_import(&self, changes: Changes) -> Answer<String> {
+    async fn commit_import(&self, changes: Changes) -> Answer<u128> {
         let id = onsale_auth::secret::random().map_err(internal)?;
         let id = u128::from_le_bytes(id);
         let access = Arc::new(SaleAccess { gateway: self.parts.gateway.clone(), cluster: self.parts.cluster.clone() });
@@ -308,7 +311,7 @@ impl Admin {
         }
         result?;
         match is_committed {
-            Some(true) => Ok(id_text(id)),
+            Some(true) => Ok(id),
             Some(false) => Err(Problem::rejected(Rejection::ImportAborted).into()),
             None => Err(Problem::unknown_outcome().into()),
         }

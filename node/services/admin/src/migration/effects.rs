@@ -59,6 +59,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         QueueQuotas => when(|sale, _| {
             is_selling(sale) && sale.room().is_some() && !sale.rules().channels.is_empty()
         }),
+        UndoneCardDates => vec![],
         CardPlaces => when(|sale, _| sale.membership_plan().is_some_and(|it| it.enters_events())),
         ResalesWithinLimit => when(|sale, _| resells(sale) && sale.limits_inboxes()),
         PartnersAwaitedCap => when(|sale, _| {
