@@ -82,6 +82,7 @@ fn card_gives_limited_benefits_until_it_is_replaced_ended_or_refunded() {
     );
     assert_eq!(scan(node, lounge, &code), "product");
     assert_eq!([(); 2].map(|()| scan(node, event, &code)), ["", "already_redeemed"]);
+    assert_eq!(node.get(&format!("/v1/events/{event}/gate"))["cards_inside"], 1);
     let terms = TERMS.replace('}', r#", "needs_place": false}"#);
     node.put(&format!("/v1/events/{plan}/membership-plan"), &terms);
     node.put(&format!("/v1/events/{plan}/membership-plan"), TERMS);

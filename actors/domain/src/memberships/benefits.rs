@@ -229,6 +229,12 @@ impl Sale {
         Ok(true)
     }
 
+    /// Counts the cards whose last scan is an entry on this day.
+    pub fn cards_inside(&self, today: Day) -> u32 {
+        let visits = self.memberships().into_iter().flat_map(|it| it.visits.iter());
+        visits.filter(|(_, visit)| visit.day >= today && !visit.is_exit).count() as u32
+    }
+
     pub(crate) fn put_visit(&mut self, card: CardKey, visit: Visit) {
         self.memberships_mut().visits.set(card, visit);
     }

@@ -158,7 +158,7 @@ export function panels(onUndo, signal) {
       return recentScans.length ? h("ul", {}, recentScans.map(recentRow)) : mutedText(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
-    inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report?.inside ?? 0 }), () => [
+    inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report ? report.inside + (report.cards_inside ?? 0) : 0 }), () => [
       h(
         "ul",
         {},

@@ -39,7 +39,7 @@ export async function open(page) {
 
   async function refresh() {
     const [totals, report] = await Promise.all([get(`${path}/gate`, signal), get(`${path}/gate/entries`, signal)]);
-    const { tickets, entered, inside, areas, conflicts } = totals;
+    const { tickets, entered, inside, cards_inside, areas, conflicts } = totals;
     doors = totals.doors;
     reserved = totals.reserved_doors ?? [];
     // Wait one millisecond for each person beyond the first 2,000.
@@ -47,7 +47,7 @@ export async function open(page) {
     fill(
       counts,
       stats([
-        { label: t("checkin.now"), value: number(inside), icon: "users" },
+        { label: t("checkin.now"), value: number(inside + cards_inside), icon: "users" },
         { label: t("stage.entered"), value: number(entered), icon: "check" },
         { label: t("column.tickets"), value: number(tickets), icon: "ticket" },
         { label: t("gate.share"), value: tickets ? percent(Math.min(1, entered / tickets)) : "–", icon: "percent" },
@@ -56,14 +56,17 @@ export async function open(page) {
     const rows = conflicts
       .slice(0, 200)
       .map((one) => [one.ticket, word("gate", one.reason), one.gate, timeElement(one.at, zone), one.earlier_gate]);
-    refill(entries, [areas, report.rows, conflicts], () => [
-      inside > 0 &&
+    refill(entries, [areas, cards_inside, report.rows, conflicts], () => [
+      inside + cards_inside > 0 &&
         panel(
-          { title: t("checkin.areas"), actions: button(t("checkin.all"), confirmCheckOutAll) },
+          { title: t("checkin.areas"), actions: inside > 0 && button(t("checkin.all"), confirmCheckOutAll) },
           table(
             t("checkin.areas"),
             [t("column.section"), `#${t("checkin.inside")}`],
-            areas.map((area) => [area.section == null ? t("checkin.refunded") : area.name, number(area.inside)]),
+            [
+              ...areas.map((area) => [area.section == null ? t("checkin.refunded") : area.name, number(area.inside)]),
+              ...(cards_inside ? [[t("checkin.cards"), number(cards_inside)]] : []),
+            ],
           ),
         ),
       rows.length > 0 &&

@@ -29,8 +29,10 @@ fn tickets_inside(sale: &Sale, from: TicketNumber) -> (Vec<TicketNumber>, Option
 pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
     let replica = admin.fresh_replica(event_id).await?;
     let conflicts = admin.all_conflicts(&replica).await?;
-    let totals = |sale: &Sale, _| (sale.tickets_sold(), sale.after_sale_header().tally.entered);
-    let (tickets, entered) = admin.read(&replica, totals).await?;
+    let today = onsale_api::members::day_of(admin.zone(event_id).civil(admin.now_ms() as i64).date());
+    let totals =
+        move |sale: &Sale, _| (sale.tickets_sold(), sale.after_sale_header().tally.entered, sale.cards_inside(today));
+    let (tickets, entered, cards_inside) = admin.read(&replica, totals).await?;
     let mut counts = BTreeMap::<Option<u16>, u32>::new();
     let mut next = Some(TicketNumber::default());
     while let Some(from) = next {
@@ -60,6 +62,7 @@ pub async fn report(admin: &Admin, event_id: u64) -> Answer<GateReport> {
         tickets,
         entered,
         inside: counts.values().sum(),
+        cards_inside,
         areas,
         doors: Vec::from_iter(doors),
         reserved_doors,

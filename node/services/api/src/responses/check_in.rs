@@ -17,6 +17,8 @@ pub struct GateReport {
     pub entered: u32,
     /// The tickets whose last scan is an entry.
     pub inside: u32,
+    /// The membership cards whose last scan is an entry today. They are not part of `inside`.
+    pub cards_inside: u32,
     /// The sections that have somebody inside.
     pub areas: Vec<crate::attendance::AreaAttendance>,
     /// The doors that the entry rules name.

@@ -11,6 +11,7 @@ console-checkin-all = Check everybody out
 console-checkin-all-done = People checked out: { $people }
 console-checkin-all-hint = This records an exit for everybody who is inside. Used tickets stay used. Let offline phones upload their scans first.
 console-checkin-areas = People inside by area
+console-checkin-cards = Yearly cards
 console-checkin-buyer = Bought by { $name }
 console-checkin-choose = Nobody was checked in yet. Choose a ticket below.
 console-checkin-exit = Check out

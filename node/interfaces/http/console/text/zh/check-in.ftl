@@ -11,6 +11,7 @@ console-checkin-all = 全部登记离场
 console-checkin-all-done = 已登记离场：{ $people } 人
 console-checkin-all-hint = 将为所有在场观众登记离场。已使用的票仍记为已使用。请先让离线的手机上传验票记录。
 console-checkin-areas = 各区域在场人数
+console-checkin-cards = 年卡
 console-checkin-buyer = 购票人：{ $name }
 console-checkin-choose = 尚未验票，请在下方选择一张票。
 console-checkin-exit = 登记离场
