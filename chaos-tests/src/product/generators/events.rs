@@ -1,10 +1,11 @@
 //! Generators for an event's settings, its life cycle and its waiting room.
 
 use onsale_domain::command::{Command, PlaceHold, Service, SetRoom};
-use onsale_domain::ids::{BuyerId, HoldId, SeatRef, VisitorId};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, SeatRef, VisitorId};
 use onsale_domain::ledger::holders::{Holding, PlatformFee};
 use onsale_domain::promo_codes::{Target, TargetKind};
 use onsale_domain::rejection::Phase;
+use onsale_domain::rules::{ChannelRules, SaleRules};
 use onsale_domain::schedule::Schedule;
 use onsale_domain::waiting_room::pace::AdmissionLimits;
 use onsale_domain::waiting_room::shuffle::Seed;
@@ -109,8 +110,15 @@ fn rehearse(d: &Draw<'_>) -> Option<()> {
     if d.sale.phase() == Phase::Announced && d.sale.room().is_none() {
         return open_room(d);
     }
-    let visitor = VisitorId(d.id());
-    if d.one_in(3) {
+    if d.sale.room().is_some_and(|room| room.visitor_counts().joined == 0) && d.one_in(4) {
+        d.send(Service::SetRoomOptions { high_demand: Some(true), message: None, alias_secret: [6; 32] })?;
+    }
+    // A few visitors come back after their turn, and so reach their limit.
+    let visitor = VisitorId(if d.one_in(2) { u128::from(1 + d.below(2)) } else { d.id() });
+    if d.sale.room().is_some_and(|room| room.status(visitor, PARTNER).is_some()) {
+        d.send(Command::LeaveRoom { visitor })?;
+    }
+    if d.one_in(3) || d.sale.is_high_demand() && !d.one_in(4) {
         d.send(Service::JoinWithNames { visitor, class: 0, holders: vec![d.person()] })?;
     } else {
         d.send(Command::JoinRoom { visitor, class: 0, party: 1 })?;
@@ -124,6 +132,7 @@ fn rehearse(d: &Draw<'_>) -> Option<()> {
         5 => d.send(Command::ReopenSale),
         7 => d.send(Service::SetRoomFairness { is_fair: !d.one_in(4), scarce_pass_tickets: Some(2), alias_secret: [7; 32] }),
         6 => d.send(Service::LeaveTestMode { secret: [8; 32] }),
+        8 if d.one_in(2) => buy_within_quota(d, visitor),
         _ => buy_after_waiting(d, visitor),
     }
 }
@@ -141,6 +150,15 @@ fn open_room(d: &Draw<'_>) -> Option<()> {
         lanes: vec![LaneRules { channel: None, class: None, weight: 1 }],
     })))?;
     d.send(Command::MoveRoom { lobby_at_ms, open_at_ms })
+}
+
+/// Lets a visitor wait while their channel has little or no quota left.
+fn buy_within_quota(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
+    let channels = vec![ChannelRules { channel: ChannelId(1), floor: 0, cap: d.below(3), hold_ttl_ms: 0 }];
+    d.send(Command::SetRules(Box::new(SaleRules { channels, ..d.sale.rules().clone() })))?;
+    d.send(Command::JoinRoom { visitor: VisitorId(d.id()), class: 0, party: 2 })?;
+    buy_after_waiting(d, visitor)?;
+    d.send(Command::SetRules(Box::new(SaleRules { channels: Vec::new(), ..d.sale.rules().clone() })))
 }
 
 fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
