@@ -133,6 +133,8 @@ pub struct Store {
     pub connected: &'static str,
     /// The amount for which a dispute was settled, if that is less than the claim.
     pub settled: Option<i64>,
+    /// If set, only the periods that begin by this Unix time list Stripe's charges.
+    pub charged_at_s: Option<u64>,
     /// The requests for which the account has no permission: prefixes of `METHOD /path`, or Alipay's methods.
     pub denied: Vec<&'static str>,
     /// The fields in which the webhook's registration differs from a correct one.
@@ -195,6 +197,7 @@ impl Store {
             refusal: None,
             connected: "",
             settled: None,
+            charged_at_s: None,
             denied: Vec::new(),
             registration: Value::Null,
             bill: String::new(),

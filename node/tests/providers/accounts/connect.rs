@@ -8,7 +8,7 @@ use serde_json::{Value, json};
 
 use super::site::{Organiser, Site};
 use super::{SAVE_ACCOUNT, TEST_ACCOUNT, form};
-use crate::providers::mock_apis::PUBLIC_URL;
+use crate::providers::mock_apis::{PUBLIC_URL, now_s};
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 use crate::released::fixture::Fixture;
 use crate::released::release::{D47903F1, V0_4};
@@ -173,6 +173,28 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
     let holder = json!({ "account": "Opera", "holder": "platform" });
     site.ok(&site.operator, &format!("POST {ledger}/holders"), holder);
     assert_eq!(payout(), [2_410, 0, 2_410]);
+}
+
+#[test]
+fn first_comparison_reads_the_fees_of_earlier_payments_from_stripe() {
+    let (site, opera, _) = Site::start(1, &[]);
+    let env = add_platform(&site);
+    site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
+    site.pay(&env, &site.start_payment(opera.event, "").unwrap());
+    site.deliver(&env, &["platform"]);
+    let charged_at_s = now_s();
+    {
+        let mut store = env.server.store();
+        store.trades[0].request = store.trades[0].request.replace("fee_amount%5D=90", "fee_amount%5D=150");
+        store.charged_at_s = Some(charged_at_s);
+    }
+    // The comparison itself begins after the payment.
+    wait_for("a second passes", || (now_s() > charged_at_s + 1).then_some(()));
+    let since = jiff::Timestamp::from_second(charged_at_s as i64 + 1).unwrap().to_string();
+    site.ok(&opera.key, "POST /v1/payment-accounts/opera/compare", json!({ "since": since }));
+    let settlement = format!("GET /v1/events/{}/ledger/settlement", opera.event);
+    let owed = || site.ok(&opera.key, &settlement, Null)["payouts"][0]["owed"].take();
+    wait_for("the ledger has Stripe's fee", || (owed() == 2_500 - 150).then_some(()));
 }
 
 #[test]

@@ -56,9 +56,11 @@ impl MockApi for Stripe {
             }
             _ if request.path().contains(MISSING) || request.text().contains(MISSING) => error(404, "resource_missing"),
             ["GET", "v1", "charges" | "refunds" | "disputes" | "payment_intents"] if request.target.ends_with("?limit=1") => list(Vec::new()),
-            // Every period has all objects.
+            // Unless a test says otherwise, every period has all objects.
             ["GET", "v1", kind @ ("charges" | "refunds" | "disputes")] if fields.contains_key("created[gte]") => {
+                let from_s: u64 = fields["created[gte]"].parse().unwrap();
                 list(match kind {
+                    "charges" if store.charged_at_s.is_some_and(|at_s| at_s < from_s) => Vec::new(),
                     "charges" => store.paid().map(|(i, _)| charge(store, i)).collect(),
                     "refunds" => (0..store.refunds.len()).rev().map(|i| refund(store, i)).collect(),
                     _ => Vec::from_iter(store.quirk.starts_with("dispute").then(|| json!({ "charge": "ch_000000" }))),

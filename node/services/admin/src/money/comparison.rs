@@ -7,6 +7,7 @@
 //! The root group's leader does the work, one period at a time. Each account's position is in the map, so another node
 //! can continue. Repeating a period changes nothing.
 
+mod fees;
 mod repair;
 pub mod requests;
 mod state;
@@ -27,6 +28,7 @@ use onsale_engine::providers::{Provider, stored};
 use onsale_payments::PaymentId;
 use tokio::time::{Instant, sleep_until};
 
+use self::repair::Scope;
 use self::state::{Findings, MARGIN_MS, Period, order_of};
 use crate::Admin;
 
@@ -145,7 +147,8 @@ impl Admin {
                 self.provider_client.changes(&provider, (from_s, self.now_ms() / 1_000), onsale_statements::entries);
             let changes = read.await.map_err(|failure| failure.to_string())?;
             let period = Period::new(from_s, &changes);
-            let mut found = self.repair(&provider, changes.payments, period.loss_in(&comparison)).await?;
+            let scope = period.loss_in(&comparison).map_or(Scope::Changes, Scope::AfterLoss);
+            let mut found = self.repair(&provider, changes.payments, &scope).await?;
             found.add_unassigned(&changes.unassigned, self.now_ms());
             let store = self.update_comparison(account, |it, now_ms| state::advance(it, period, &found, now_ms));
             comparison = store.await.map_err(detail)?;
@@ -155,6 +158,7 @@ impl Admin {
         // A recovery waits for its comparison, and an open dispute already blocks its tickets.
         if from_ms.is_none() {
             self.read_again(&provider, state::to_read_again(&comparison, &outcome.found)).await?;
+            self.read_earlier_fees(&provider, &comparison).await?;
         }
         if outcome.found.repaired_count > 0 {
             let repaired = outcome.found.repaired_count;
@@ -181,7 +185,7 @@ impl Admin {
                 Err(failure) => return Err(failure.to_string()),
             }
         }
-        let found = self.repair(provider, statuses, None).await?;
+        let found = self.repair(provider, statuses, &Scope::Changes).await?;
         let store = self.update_comparison(provider.name.as_str(), |it, _| {
             it.unfinished.retain(|it| !charges.contains(&(order_of(it.sale_id, &it.order_id), it.charge.clone())));
             state::replace(it, &complete, &found);

@@ -26,6 +26,17 @@ const BATCH: usize = 200;
 /// The charges that are repaired at once.
 const CONCURRENCY: usize = 32;
 
+/// What a comparison may repair.
+#[derive(PartialEq, Eq)]
+pub(super) enum Scope {
+    /// Only the platform's fees of recorded charges.
+    Fees,
+    /// Everything about the payments that the events know.
+    Changes,
+    /// Also the payments that may have begun in this period, which a rewind has lost.
+    AfterLoss(Range<u64>),
+}
+
 /// A charge whose record has gaps.
 struct Case<'a> {
     payment: PaymentId,
@@ -37,13 +48,13 @@ struct Case<'a> {
 }
 
 impl Admin {
-    /// Repairs the payments of this installation's events. `loss` is the time that a rewind has lost, if some of them
-    /// may have begun in it. An event that is unavailable fails the call, but does not delay the others.
+    /// Repairs the payments of this installation's events. An event that is unavailable fails the call, but does not
+    /// delay the others.
     pub(super) async fn repair(
         &self,
         provider: &Provider,
         statuses: Vec<PaymentStatus>,
-        loss: Option<Range<u64>>,
+        scope: &Scope,
     ) -> Result<Findings, String> {
         let mut events: BTreeMap<u64, Vec<(PaymentId, PaymentStatus)>> = BTreeMap::new();
         for status in statuses {
@@ -56,13 +67,13 @@ impl Admin {
             let mut result = Ok(());
             if !self.has_event(event) {
                 // Any other unknown event is another installation's, which shares the account.
-                if loss.as_ref().is_some_and(|it| it.contains(&created_at_ms(event))) {
+                if matches!(scope, Scope::AfterLoss(loss) if loss.contains(&created_at_ms(event))) {
                     result = self.list_as_unmatched(provider, payments, &mut found).await;
                 }
             } else if self.providers().serves(provider, SaleId(event)) {
                 for batch in payments.chunks(BATCH) {
                     if result.is_ok() {
-                        result = self.repair_batch(provider, (event, batch), loss.is_some(), &mut found).await;
+                        result = self.repair_batch(provider, (event, batch), scope, &mut found).await;
                     }
                 }
             }
@@ -100,7 +111,7 @@ impl Admin {
         &self,
         provider: &Provider,
         (event, batch): (u64, &[(PaymentId, PaymentStatus)]),
-        is_after_loss: bool,
+        scope: &Scope,
         found: &mut Findings,
     ) -> Result<(), String> {
         let records = self.payment_records(event, Vec::from_iter(batch.iter().map(|it| OrderId(it.0.order)))).await?;
@@ -108,7 +119,7 @@ impl Admin {
         for ((payment, status), record) in batch.iter().zip(&records) {
             for charge in &status.charges {
                 let subject = (*payment, status, charge);
-                cases.extend(self.find_gaps(provider, subject, record.as_ref(), is_after_loss, found));
+                cases.extend(self.find_gaps(provider, subject, record.as_ref(), scope, found));
             }
         }
         if cases.is_empty() {
@@ -143,10 +154,15 @@ impl Admin {
         provider: &Provider,
         (payment, status, charge): (PaymentId, &'a PaymentStatus, &'a Charge),
         record: Option<&PaymentRecord>,
-        is_after_loss: bool,
+        scope: &Scope,
         found: &mut Findings,
     ) -> Option<Case<'a>> {
         let recorded = charge_record(record, provider, charge);
+        if *scope == Scope::Fees {
+            let mut gaps = self.providers().gaps(provider, (status, charge), Some(recorded?)).ok()?;
+            gaps.retain(|it| it.kind == Kind::PlatformFee);
+            return (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps, unrequested: 0 });
+        }
         let is_own = match record {
             // Two accounts can be one merchant, and the other one compares this payment.
             Some(record) => record.provider == provider.name || recorded.is_some(),
@@ -158,7 +174,7 @@ impl Admin {
         let money = Money::new(&charge.currency, charge.amount);
         let difference = |kind| finding(kind, payment, charge, money, self.now_ms());
         // Without a loss, the order is probably that of another installation which was restored from the same backup.
-        if record.is_none() && !is_after_loss {
+        if record.is_none() && *scope == Scope::Changes {
             if charge.remaining_amount() > 0 {
                 found.add_difference(difference(Kind::UnknownOrder));
             }
@@ -256,7 +272,7 @@ impl Admin {
 }
 
 /// Returns the timestamp with which an event's ID begins. Its last 11 bits are random.
-fn created_at_ms(event_id: u64) -> u64 {
+pub(super) fn created_at_ms(event_id: u64) -> u64 {
     event_id >> 11
 }
 

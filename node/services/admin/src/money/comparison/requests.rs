@@ -10,13 +10,11 @@ use onsale_proto::log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::state::{self, DAY_MS, order_of};
+use super::state::{self, DAY_MS, LIST_DAYS, order_of};
 use crate::Admin;
 
 /// WeChat Pay keeps its statements for three months.
 const STATEMENT_DAYS: u64 = 90;
-/// PayPal searches three years.
-const LIST_DAYS: u64 = 3 * 365;
 
 #[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]

@@ -18,6 +18,7 @@ use onsale_proto::log::v1::{ProviderComparison, ProviderFinding, ProviderFinding
 use crate::Admin;
 use crate::refusals::map_change_failed;
 
+const FIRST_RETRY_MS: u64 = 5_000;
 const MINUTE_MS: u64 = 60_000;
 const HOUR_MS: u64 = 60 * MINUTE_MS;
 pub(super) const DAY_MS: u64 = 24 * HOUR_MS;
@@ -25,6 +26,8 @@ pub(super) const DAY_MS: u64 = 24 * HOUR_MS;
 pub(super) const MARGIN_MS: u64 = 10 * MINUTE_MS;
 /// How far the comparison goes back if nobody knows since when log entries are lost.
 const UNKNOWN_LOSS_MS: u64 = 7 * DAY_MS;
+/// How far back a provider's lists are read at most. PayPal searches three years.
+pub(super) const LIST_DAYS: u64 = 3 * 365;
 
 const DIFFERENCES_MAX: usize = 500;
 const REPAIRS_MAX: usize = 50;
@@ -174,14 +177,14 @@ pub(super) fn advance(comparison: &mut ProviderComparison, period: Period, found
     }
 }
 
-/// Schedules a retry, after a pause that grows from a minute to an hour.
+/// Schedules a retry, after a pause that doubles up to an hour.
 pub(super) fn fail(comparison: &mut ProviderComparison, reason: &str, now_ms: u64) {
     if comparison.failure.is_empty() {
         comparison.failing_since_ms = now_ms;
     }
     // With its request ID, every attempt would look like a new problem.
     comparison.failure = cut(reason.split(" (request ID ").next().unwrap_or(reason));
-    comparison.next_at_ms = now_ms + now_ms.saturating_sub(comparison.failing_since_ms).clamp(MINUTE_MS, HOUR_MS);
+    comparison.next_at_ms = now_ms + now_ms.saturating_sub(comparison.failing_since_ms).clamp(FIRST_RETRY_MS, HOUR_MS);
 }
 
 /// Adds findings. The `complete` charges were read in full, so their earlier differences end unless they were found
