@@ -24,6 +24,7 @@
 //! ```
 
 pub mod apply_monitor;
+mod comparison;
 pub mod components;
 pub mod computer;
 pub mod counts;

@@ -145,6 +145,11 @@ fn a_forced_takeover_loses_only_what_it_announces() {
 }
 
 #[test]
+fn buyers_have_tickets_or_their_money_after_a_forced_takeover() {
+    run_commit_seeds(1, &["--loss"]);
+}
+
+#[test]
 fn two_processes_of_a_seed_are_compared() {
     let output = run_ok(&["--seed", "0", "--twice"]);
     assert!(output.contains("1 seeds in two processes"), "{output}");
@@ -180,6 +185,7 @@ fn a_seed_in_two_processes_leaves_the_same_trace() {
         ("1", Some("--takeovers")),
         ("0", Some("--inventory")),
         ("2", Some("--product")),
+        ("2", Some("--loss")),
     ] {
         let traces = ["first", "second"].map(|name| {
             let file = dir.path().join(name);

@@ -56,6 +56,9 @@ struct Args {
     /// Make every run a short one of the product workload: all commands, on a series and its organiser.
     #[arg(long, conflicts_with_all = ["power_cuts", "rush", "repairs"])]
     product: bool,
+    /// Lose the end of the log in a forced takeover, while payments, refunds and disputes are in flight.
+    #[arg(long, conflicts_with_all = ["power_cuts", "rush", "repairs", "product", "grown", "rooms", "takeovers", "faults"])]
+    loss: bool,
     /// Run the product workload on actors in memory, without a cluster. Options that change the plan do not apply.
     #[arg(long, conflicts_with_all = ["json", "trace", "twice"])]
     in_memory: bool,
@@ -304,6 +307,7 @@ fn plan_arguments(args: &Args) -> Vec<String> {
         (args.rush, "--rush"),
         (args.repairs, "--repairs"),
         (args.product, "--product"),
+        (args.loss, "--loss"),
         (args.moves, "--moves"),
         (args.inventory, "--inventory"),
         (args.takeovers, "--takeovers"),
@@ -329,6 +333,8 @@ fn build_plan(args: &Args, seed: u64) -> Plan {
         Plan::repairs(seed)
     } else if args.product {
         Plan::product(seed)
+    } else if args.loss {
+        Plan::loss(seed)
     } else if plan_arguments(args).is_empty() {
         Plan::from_seed(seed).with_drawn_extras()
     } else {

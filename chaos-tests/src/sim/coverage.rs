@@ -73,6 +73,10 @@ kinds! {
     CloseSlot = "closed_slot_refused",
     // A forced takeover lost an acknowledged order within the period that the operator accepted.
     LoseOrder = "order_lost_as_announced",
+    // The comparison with the provider recorded what the sale lacked.
+    FindPayment = "lost_payment_recorded",
+    FindRefund = "lost_refund_recorded",
+    FindDispute = "lost_dispute_recorded",
     // A transaction between actors ended.
     CommitExchange = "exchange_committed",
     AbortExchange = "exchange_aborted",
@@ -88,6 +92,9 @@ kinds! {
 }
 
 impl Activity {
+    /// The repairs after a loss of data.
+    pub const LOST_MONEY: [Activity; 3] = [Activity::FindPayment, Activity::FindRefund, Activity::FindDispute];
+
     /// The outcomes of work that spans actors.
     pub const ACROSS_ACTORS: [Activity; 9] = [
         Activity::CommitExchange,

@@ -1,5 +1,6 @@
 //! Runs the real engine on a simulated host. The host's future never completes, because turmoil would stop ticking it.
 
+mod admin;
 pub(crate) mod gate;
 pub(crate) mod webhook;
 
@@ -10,6 +11,7 @@ use onsale_cluster::components::Components;
 use onsale_cluster::seeded::SeededScope;
 use onsale_engine::hold_outcomes::follow;
 use onsale_engine::organisers::Organisers;
+use onsale_engine::providers::Providers;
 use onsale_proto::log::v1::{Recovery, RecoveryStep};
 use onsale_server::services::{Engine, Settings};
 use prometheus::Registry;
@@ -30,6 +32,8 @@ pub(crate) struct NodeProcess {
     /// Whether the outcomes of holds feed bot detection.
     pub detects_bots: bool,
     pub has_gates: bool,
+    /// Whether the node runs its own recovery, and compares itself with the provider.
+    pub recovers: bool,
     pub seed: u64,
     pub trace: Trace,
     pub monitor: ApplyMonitor,
@@ -38,7 +42,8 @@ pub(crate) struct NodeProcess {
 
 impl NodeProcess {
     pub async fn run(self) -> turmoil::Result {
-        let NodeProcess { computer, mut settings, detects_bots, has_gates, seed, trace, monitor, witness } = self;
+        let NodeProcess { computer, mut settings, detects_bots, has_gates, recovers, seed, trace, monitor, witness } =
+            self;
         let incarnation = computer.mark_starting();
         let host = computer.name.clone();
         if computer.has_new_memory() {
@@ -47,6 +52,10 @@ impl NodeProcess {
         }
         if computer.is_configured_to_join() {
             settings.cluster.founders.clear();
+        }
+        if recovers {
+            // A registry follows the map of the first process that uses it.
+            settings.partners.providers = Providers::from(&super::provider::config());
         }
         trace.event(&host, "start", format_args!("incarnation {incarnation}"));
         let process_id = [computer.id.to_le_bytes(), incarnation.to_le_bytes()].concat();
@@ -63,7 +72,8 @@ impl NodeProcess {
             seed,
         };
         // The empty name selects the default payment provider.
-        let provider = settings.partners.providers.find("").cloned();
+        let providers = settings.partners.providers.clone();
+        let provider = providers.find("").cloned();
         let machines = |sales| monitor.machines(sales, &host, &trace);
         let registry = Registry::new();
         let awaits_witness = settings.cluster.awaits_witness;
@@ -85,12 +95,15 @@ impl NodeProcess {
                     organisers: Organisers::new(Arc::clone(&engine.router), engine.gateway.clone()),
                     mover: Arc::clone(&engine.mover),
                 };
-                tokio::spawn(end_recoveries(engine.cluster.clone()));
+                let admin = recovers.then(|| admin::start(&engine, &components, providers)).transpose()?;
+                if !recovers {
+                    tokio::spawn(end_recoveries(engine.cluster.clone()));
+                }
                 if has_gates {
                     tokio::spawn(gate::listen(net(), handle.clone()));
                 }
                 if let Some(provider) = provider {
-                    let server = webhook::listen(net(), computer.clone(), handle.clone(), provider);
+                    let server = webhook::listen(net(), computer.clone(), handle.clone(), provider, admin);
                     tokio::spawn(server);
                 }
                 run_jobs(&computer, handle).await;
@@ -105,7 +118,7 @@ impl NodeProcess {
     }
 }
 
-/// Reopens sales after a forced takeover. A simulated node has no backup to compare itself with.
+/// Reopens sales after a forced takeover, in a run that has neither a backup nor a provider to compare them with.
 async fn end_recoveries(cluster: Cluster) {
     let mut versions = cluster.map_version();
     loop {

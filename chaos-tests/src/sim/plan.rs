@@ -105,6 +105,8 @@ pub struct Plan {
     pub has_inventory: bool,
     /// Whether the workload of `crate::product` runs too.
     pub has_product: bool,
+    /// Whether a forced takeover loses payments, which the nodes' own recovery must get back from the provider.
+    pub recovers: bool,
 }
 
 /// The ID of the event whose tickets are scanned, returned and exchanged. Only `shop::patron` buys them, so it is not
@@ -208,6 +210,7 @@ impl Plan {
             cancels_theatre: theatre_rng.random_bool(0.5),
             has_inventory: false,
             has_product: false,
+            recovers: false,
         };
         let rooms = if has_rooms { rooms_rng.random_range(1..=base.sales) } else { 0 };
         let base = Plan { rooms, ..base }.fit_venue();
@@ -248,7 +251,7 @@ impl Plan {
             // and workloads.
             let incompatible = [Kind::PoisonPill, Kind::MoveSale, Kind::PlannedTakeover];
             self.faults.retain(|kind| !incompatible.contains(kind));
-            (self.rooms, self.watchers, self.has_prices) = (0, 0, false);
+            (self.rooms, self.watchers, self.has_prices) = (0, 0, self.recovers);
         }
         Plan {
             nodes: 3,
@@ -372,6 +375,30 @@ impl Plan {
         }
     }
 
+    /// Plans a forced takeover that loses the end of the log while payments, refunds and disputes are in flight. The
+    /// lost site then comes back. In every third seed, nodes also crash.
+    pub fn loss(seed: u64) -> Plan {
+        let mut faults = vec![Kind::ForcedTakeover];
+        faults.extend((seed % 3 == 2).then_some(Kind::KillLeader));
+        Plan {
+            sales: 2,
+            buyers: 2,
+            payers: 10,
+            pause_ms: 300,
+            hold_ttl_s: 3,
+            tick: Duration::from_millis(10),
+            timers: RaftTimers { heartbeat: 150, election_min: 500, election_max: 750 },
+            latency: (Duration::ZERO, Duration::from_millis(10)),
+            fault_phase: Duration::from_secs(8),
+            healed_phase: Duration::from_secs(2),
+            fault_gap_ms: 5_000,
+            theatre: false,
+            recovers: true,
+            ..Plan::focused(seed, &faults)
+        }
+        .with_prices()
+    }
+
     /// Plans five nodes in three zones, with automatic repair during kills and partitions.
     pub fn repairs(seed: u64) -> Plan {
         use Kind::*;
@@ -482,6 +509,9 @@ impl Plan {
             activities.extend([Discount, DiscountUsedUp]);
         } else if self.has_payments() {
             activities.extend(Activity::PAYMENTS);
+        }
+        if self.recovers {
+            activities.extend(Activity::LOST_MONEY);
         }
         if self.repairs {
             activities.extend([NodeAbsent, NodePresent]);

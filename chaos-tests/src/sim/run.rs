@@ -11,6 +11,7 @@ use onsale_cluster::types::NodeId;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
+use super::comparison;
 use super::coverage;
 use super::entropy::without_entropy;
 use super::fault::{self, Kind};
@@ -133,6 +134,9 @@ impl Runner {
         if plan.has_product {
             self.product = Some(ProductClients::set_up(sim, plan)?);
         }
+        if plan.recovers {
+            comparison::await_start(sim)?;
+        }
         let shop = open_shop(sim, plan, api_keys);
         let result = self.run_phases(sim, plan, &shop);
         let history = shop.history();
@@ -203,6 +207,9 @@ impl Runner {
             self.violations.extend(violations);
             self.coverage.merge(&provider.coverage());
             self.coverage.add(coverage::Activity::RefundPart, provider.ledger().partial_refunds());
+        }
+        if plan.recovers {
+            self.violations.extend(comparison::check(sim, &mut self.coverage));
         }
         let replayed = replay::replay_log(&sim.monitor.entries(), &replicas);
         self.coverage.merge(&replayed.coverage);
@@ -315,21 +322,28 @@ impl Runner {
         }
         // Let abandoned holds expire.
         sim.run_for(Duration::from_secs(u64::from(plan.hold_ttl_s)))?;
-        match shop.provider() {
-            Some(provider) => self.settle_payments(sim, provider),
-            None => Ok(()),
+        let Some(provider) = shop.provider() else {
+            return Ok(());
+        };
+        self.settle_payments(sim, provider)?;
+        if plan.recovers {
+            // A buyer may have paid on the page of a lost payment after the recovery, and no node polls that.
+            comparison::run_next(sim)?;
+            self.settle_payments(sim, provider)?;
         }
+        Ok(())
     }
 
     /// Waits until nodes have resolved all open payments and paid all refunds.
     fn settle_payments(&mut self, sim: &mut Simulator, provider: &Provider) -> Result<(), String> {
-        let deadline = sim.elapsed() + PAYMENTS_TIMEOUT;
+        let (deadline, refunds_unmatched) = (sim.elapsed() + PAYMENTS_TIMEOUT, sim.plan().recovers);
         loop {
             let mut due = BTreeSet::new();
             for id in sim.running_nodes() {
                 let states = sim.run_on(id, CALL_TIMEOUT, inspect)?.unwrap_or_default();
                 let money = states.iter().filter_map(|replica| {
-                    let is_due = replica.money.as_ref()?.is_due;
+                    let money = replica.money.as_ref()?;
+                    let is_due = money.is_due || refunds_unmatched && money.has_unmatched();
                     is_due.then_some((replica.sale, replica.node))
                 });
                 due.extend(money);
@@ -491,7 +505,7 @@ fn not_ready(sim: &Simulator) -> Vec<NodeId> {
     let mut up = sim.running_nodes();
     up.retain(|id| {
         let handle = sim.handle(*id);
-        !handle.is_some_and(|handle| handle.cluster.ready())
+        !handle.is_some_and(|handle| handle.cluster.ready() && !handle.cluster.is_recovering())
     });
     up
 }

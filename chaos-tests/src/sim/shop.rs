@@ -188,6 +188,7 @@ impl Shop {
         let mut history = self.history();
         history.site_lost_ms = Some(self.now_ms());
         history.revisions.clear();
+        history.payments.values_mut().for_each(|it| it.is_from_lost_site = true);
     }
 
     pub fn provider(&self) -> Option<&Provider> {

@@ -93,6 +93,7 @@ impl Simulator {
             settings: self.plan.settings(id),
             detects_bots: self.plan.detects_bots(),
             has_gates: self.plan.has_theatre(),
+            recovers: self.plan.recovers,
             seed: self.plan.seed,
             trace: self.trace.clone(),
             monitor: self.monitor.clone(),

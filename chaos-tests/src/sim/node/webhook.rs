@@ -1,8 +1,11 @@
 //! A node's endpoint for payment webhooks. Like the HTTP API, it verifies the provider's signature, and responds with
 //! success only after the commands are committed.
 
+use std::sync::Arc;
+
 use bytes::Bytes;
 use hyper::Request;
+use onsale_admin::Admin;
 use onsale_cluster::types::NodeId;
 use onsale_domain::rejection::Rejection;
 use onsale_engine::providers::Provider;
@@ -25,20 +28,27 @@ pub fn address(id: NodeId) -> String {
 
 pub(crate) async fn listen(
     net: SimNet,
-    computer: std::sync::Arc<Computer>,
+    computer: Arc<Computer>,
     handle: NodeHandle,
-    provider: std::sync::Arc<Provider>,
+    provider: Arc<Provider>,
+    admin: Option<Arc<Admin>>,
 ) {
     let local = address(computer.id);
     let handler = move |request| {
-        let (computer, handle, provider) = (computer.clone(), handle.clone(), provider.clone());
-        async move { receive(&provider, computer.wall_ms(), &handle, request).await }
+        let (computer, handle, provider, admin) = (computer.clone(), handle.clone(), provider.clone(), admin.clone());
+        async move { receive(&provider, computer.wall_ms(), &handle, admin.as_deref(), request).await }
     };
     // If the listener fails, the node still learns of payments by polling.
     let _ = http::serve(&net, &local, handler).await;
 }
 
-async fn receive(provider: &Provider, now_ms: u64, handle: &NodeHandle, request: Request<Bytes>) -> Reply {
+async fn receive(
+    provider: &Provider,
+    now_ms: u64,
+    handle: &NodeHandle,
+    admin: Option<&Admin>,
+    request: Request<Bytes>,
+) -> Reply {
     let header = |name| {
         let value = request.headers().get(name);
         value.and_then(|value| value.to_str().ok()).unwrap_or("")
@@ -48,6 +58,15 @@ async fn receive(provider: &Provider, now_ms: u64, handle: &NodeHandle, request:
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
+    // After a loss of data, the amounts of refunds must be checked too.
+    if let Some(admin) = admin {
+        let Ok((provider, status)) = admin.verify_webhook(provider.name.as_str(), headers, request.body()) else {
+            return (401, Vec::new());
+        };
+        let is_recorded =
+            !handle.cluster.is_recovering() && Box::pin(admin.record_status(&provider, status)).await.is_ok();
+        return (if is_recorded { 204 } else { 503 }, Vec::new());
+    }
     let Ok((payment, commands)) = provider.read_sandbox_webhook(headers, request.body(), now_ms) else {
         return (401, Vec::new());
     };

@@ -1,9 +1,9 @@
-//! The simulated provider's HTTP API, through which nodes poll, close and refund payments.
+//! The simulated provider's HTTP API, through which nodes poll, close, refund and list payments.
 
 use bytes::Bytes;
 use hyper::Request;
 use onsale_payments::PaymentId;
-use onsale_payments::sandbox::{CreateRefund, PAYMENTS, REFUNDS, RefundState};
+use onsale_payments::sandbox::{CHANGES, ChangesPage, CreateRefund, PAYMENTS, REFUNDS, RefundState};
 use rand::RngExt as _;
 
 use super::ledger::is_reversed_outside;
@@ -46,6 +46,11 @@ impl ProviderState {
         let token = request.headers().get("authorization");
         let token = token.and_then(|value| value.to_str().ok()?.strip_prefix("Bearer "));
         let path = request.uri().path();
+        if path == CHANGES && token == Some(SECRET) {
+            // A run is shorter than the margin with which every comparison begins.
+            let payments = self.ledger.accounts().map(|(id, _)| self.ledger.status(id)).collect();
+            return (200, serde_json::to_vec(&ChangesPage { payments, next: None }).unwrap_or_default());
+        }
         let id = match path.strip_prefix(PAYMENTS) {
             _ if token != Some(SECRET) => None,
             Some(rest) => {

@@ -155,6 +155,10 @@ pub struct PaymentRecord {
     pub may_be_cancelled: bool,
     /// Whether a node reported it as over, which is final.
     pub is_over: bool,
+    /// When a node first reported either, in simulated milliseconds.
+    pub ended_ms: Option<u64>,
+    /// Whether it began at a site that was then lost.
+    pub is_from_lost_site: bool,
 }
 
 #[derive(Default)]
@@ -200,6 +204,12 @@ impl History {
                 self.coverage.add(coverage::Activity::LoseOrder, 1);
             }
             call.outcome = Outcome::Unknown;
+        }
+        // Until the provider has been compared, even the new site may count money that the old one has refunded.
+        for payment in self.payments.values_mut() {
+            if payment.is_from_lost_site && payment.ended_ms >= Some(*lost_ms.start()) {
+                (payment.is_paid, payment.is_over) = (false, false);
+            }
         }
     }
 

@@ -103,6 +103,10 @@ impl MoneyView {
         })
     }
 
+    pub(crate) fn has_unmatched(&self) -> bool {
+        self.payments.iter().flat_map(|it| &it.charges).any(|it| it.unmatched() > 0)
+    }
+
     fn order(&self, id: OrderId) -> Option<&PaidOrder> {
         self.orders.iter().find(|order| order.id == id)
     }
@@ -200,6 +204,12 @@ fn charge_error(actual: &ProviderCharge, charge: Option<&Charge>, order: Option<
             actual.remaining_amount() == 0
         };
         return (!is_right).then_some("its remainder does not match its order");
+    }
+    if !charge.outside_refunds().withdrawn.is_empty() {
+        // The sale had lost a refund. Its buyer has tickets or all their money.
+        let pays = charge.disposition == ChargeDisposition::Pays && order.is_some();
+        let is_right = actual.remaining_amount() == if pays { actual.amount } else { 0 };
+        return (!is_right).then_some("after a lost refund, its remainder does not match its order");
     }
     let is_effective = |refund: &Refund| refund.state != RefundState::Failed;
     let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));

@@ -82,6 +82,7 @@ pub use self::team::confirmation::with_credential;
 pub(crate) use self::type_erased::blocking;
 
 /// The parts of a node's configuration that the use cases read.
+#[derive(Default)]
 pub struct Settings {
     /// `http.operator_key`; empty if there is none.
     pub operator_key: String,

@@ -44,6 +44,11 @@ impl Logs {
         Ok(logs)
     }
 
+    /// Installs nothing, for a node that shares its process with others, as in the simulation.
+    pub fn detached() -> Logs {
+        Logs { filter: Mutex::default(), reload: Box::new(|_| Ok(())), call_sites: Limit::new(0).call_sites() }
+    }
+
     fn with_writer(
         writer: BoxMakeWriter,
         is_terminal: bool,

@@ -97,7 +97,11 @@ impl Shop {
         let record = history.payments.entry(key).or_default();
         record.is_paid |= state == PaymentState::Paid;
         record.is_over |= state == PaymentState::Over;
-        let was_paid = before.is_some_and(|before| before.is_paid);
+        if record.is_paid || record.is_over {
+            record.ended_ms.get_or_insert(self.now_ms());
+        }
+        // The final check knows which payments of a lost site must survive.
+        let was_paid = before.is_some_and(|before| before.is_paid) && !record.is_from_lost_site;
         if was_paid && !record.may_be_cancelled && state != PaymentState::Paid {
             history.violations.push(format!(
                 "sale {event_id}: n{node} says that order {order:x} is {state:?}, which was paid before"

@@ -1,0 +1,39 @@
+//! Runs the node's own recovery, and its comparison with the payment provider, on a simulated engine.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use onsale_admin::logging::Logs;
+use onsale_admin::notifications::Dispatcher;
+use onsale_admin::{Admin, Parts, Settings};
+use onsale_auth::breaker::Breakers;
+use onsale_cluster::components::Components;
+use onsale_engine::providers::Providers;
+use onsale_server::services::Engine;
+
+/// A run is too short for the default of a day.
+const REFUND_UNMATCHED_AFTER: Duration = Duration::from_secs(5);
+
+pub(super) fn start(engine: &Engine, components: &Components, providers: Providers) -> anyhow::Result<Arc<Admin>> {
+    let breakers = Breakers::default();
+    let admin = Arc::new(Admin::new(Parts {
+        dispatcher: Arc::new(Dispatcher::new(&Default::default(), &engine.router, &breakers)?),
+        cluster: engine.cluster.clone(),
+        router: Arc::clone(&engine.router),
+        gateway: engine.gateway.clone(),
+        mover: Arc::clone(&engine.mover),
+        shedder: Arc::clone(&engine.shedder),
+        breakers,
+        authenticator: engine.authenticator.clone(),
+        index: None,
+        forecasts: Arc::default(),
+        components: Components { wall: Arc::clone(engine.cluster.clock()), ..components.clone() },
+        settings: Settings { providers, ..Settings::default() },
+        leaving: engine.going_down.subscribe(),
+        logs: Logs::detached(),
+        tracer: engine.tracer.clone(),
+    }));
+    admin.start_recoveries();
+    admin.watch_providers(REFUND_UNMATCHED_AFTER);
+    Ok(admin)
+}
