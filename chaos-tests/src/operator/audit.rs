@@ -26,6 +26,7 @@ impl Operator {
         self.fleet.log("audit");
         let shop = self.shop.clone();
         for purchase in self.purchases().filter(|it| !it.may_be_partial) {
+            await_chargeback(&shop, purchase)?;
             resolve_uncertain(&shop, purchase)?;
             check_tickets(&shop, purchase)?;
         }
@@ -98,6 +99,17 @@ impl Operator {
         }
         Ok(())
     }
+}
+
+/// Waits until a chargeback has ended its tickets in all events, which nobody asks for.
+fn await_chargeback(shop: &Shop, purchase: &Purchase) -> Result<()> {
+    if !purchase.is_charged_back {
+        return Ok(());
+    }
+    super::retry_until("a chargeback ends its tickets", || {
+        let has_ended = shop.tickets(purchase)?.is_empty();
+        Ok(has_ended.then_some(()).with_context(|| format!("{purchase:?}")))
+    })
 }
 
 /// Does what a partner does after a disaster: it looks up its last payments and repeats its last refunds.
@@ -178,7 +190,7 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     }
     // Compute how much the provider and the partner's shop should have collected.
     let statement = fleet.provider.statement()?;
-    let mut at_provider: i64 = statement.iter().map(|row| row.amount).sum();
+    let mut at_provider: i64 = statement.iter().map(|row| row.amount - row.fee).sum();
     let mut at_shop = 0;
     for purchase in purchases {
         let name = purchase.reference();
@@ -187,7 +199,7 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
             // The ledger may not know this money, which operators then reconcile by hand. Expect only the rows that a
             // late webhook has added to its movements.
             let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
-            at_provider -= unknown.map(|row| row.amount).sum::<i64>();
+            at_provider -= unknown.map(|row| row.amount - row.fee).sum::<i64>();
         } else if purchase.payment == Fact::No && !purchase.is_payment_lost {
             at_shop += purchase.value();
         } else {

@@ -133,6 +133,22 @@ impl Buyer {
         Ok(())
     }
 
+    /// Buys a ticket or a season ticket at the provider.
+    pub(crate) fn buy_at_provider(&mut self) -> Result<()> {
+        let is_season = self.rng.random();
+        self.start_payment(is_season)?;
+        self.pay()
+    }
+
+    /// Has the bank take back the newest payment, if that has unused tickets. Returns whether it did.
+    pub(crate) fn charge_back(&mut self, provider: &provider::RunningProvider) -> Result<bool> {
+        let Some(purchase) = newest_unused(&mut self.purchases).filter(|it| it.payment.is_certain()) else {
+            return Ok(false);
+        };
+        purchase.is_charged_back = true;
+        provider.dispute(&purchase.reference(), "lost").map(|()| true)
+    }
+
     fn scan(&mut self) -> Result<()> {
         if let Some(purchase) = newest_unused(&mut self.purchases) {
             purchase.scan = Fact::Maybe;
@@ -162,7 +178,7 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
 /// Returns the newest certain, complete order that has been neither refunded nor scanned.
 fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
     let mut sold = purchases.iter_mut().filter(|it| it.order.is_certain() && !it.may_be_partial);
-    sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No)
+    sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No && !it.is_charged_back)
 }
 
 /// Buyers who run on background threads between `start` and `finish`.

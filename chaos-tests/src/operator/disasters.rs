@@ -42,6 +42,7 @@ impl Operator {
     /// Restores the latest backup. With `point`, which is a time and the expected state then, restores to that time.
     pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
         // Lose all nodes. Writes that the backup does not cover may be lost with them.
+        self.buyer.buy_at_provider()?;
         self.await_backup()?;
         let target = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
@@ -169,8 +170,11 @@ impl Operator {
         self.reopen(&lost)
     }
 
-    /// Kills all members, stops the buyers, and returns the lost nodes.
+    /// Kills all members just after a chargeback, stops the buyers, and returns the lost nodes.
     fn lose_members(&mut self) -> Result<Vec<u64>> {
+        let is_charged_back = self.buyer.charge_back(&self.fleet.provider)?;
+        *self.tally.entry("chargebacks in flight at a disaster".into()).or_default() += usize::from(is_charged_back);
+        self.pause(100);
         let lost = std::mem::take(&mut self.fleet.members);
         lost.iter().for_each(|node| self.fleet.kill(*node));
         self.crowd.cut_off()?;
@@ -179,6 +183,7 @@ impl Operator {
 
     /// Kills all other members during a burst, marks the writes that may be lost, and returns the killed nodes.
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
+        self.buyer.buy_at_provider()?;
         let complete_ms = self.await_caught_up(&survivors)?;
         self.fleet.log(&format!("the survivors are complete until {complete_ms}"));
         self.fleet.members.retain(|it| !survivors.contains(it));

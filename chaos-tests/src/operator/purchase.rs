@@ -24,6 +24,8 @@ pub struct Purchase {
     pub refund: Fact,
     /// Whether the refund is for the first ticket only.
     pub is_refund_partial: bool,
+    /// Whether the buyer's bank has taken the money back. No disaster undoes that.
+    pub is_charged_back: bool,
     /// The check-in of the first ticket.
     pub scan: Fact,
     /// Tickets from the last seconds before a disaster, which the cluster has lost. Gates must refuse them.
@@ -99,12 +101,14 @@ impl Purchase {
         // A partial refund returns only the first ticket, whose number ends in `-1`.
         self.tickets
             .iter()
+            .filter(|_| !self.is_charged_back)
             .filter(|ticket| self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1")))
     }
 
     /// Returns the number of tickets that the order has if it exists.
     pub(crate) fn ticket_count(&self) -> usize {
         match self.refund {
+            _ if self.is_charged_back => 0,
             Fact::No => self.seats * self.events.len(),
             _ if self.is_refund_partial => self.seats - 1,
             _ => 0,

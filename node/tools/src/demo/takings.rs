@@ -65,6 +65,7 @@ mod tests {
             is_refund: amount < 0,
             reference: reference.into(),
             amount,
+            fee: 0,
         }
     }
 

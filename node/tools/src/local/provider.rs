@@ -37,6 +37,8 @@ pub struct Row {
     pub reference: String,
     /// Refunds are negative.
     pub amount: i64,
+    /// What the provider has charged for it.
+    pub fee: i64,
 }
 
 impl Provider {
@@ -145,7 +147,7 @@ fn sandbox_api() -> ureq::Agent {
 
 fn parse_row(line: &str) -> anyhow::Result<Row> {
     let cells: Vec<&str> = line.split(',').collect();
-    let [_, kind, payment, reference, amount, _, _] = cells[..] else {
+    let [_, kind, payment, reference, amount, _, fee] = cells[..] else {
         bail!("a statement row has the wrong number of columns: {line}");
     };
     Ok(Row {
@@ -153,6 +155,7 @@ fn parse_row(line: &str) -> anyhow::Result<Row> {
         is_refund: kind == "refund",
         reference: reference.to_owned(),
         amount: amount.parse().context("the statement has an invalid amount")?,
+        fee: fee.parse().context("the statement has an invalid fee")?,
     })
 }
 

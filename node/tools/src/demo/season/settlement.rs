@@ -186,6 +186,7 @@ mod tests {
         let row = |order: u8, reference: &str, amount: i64| Row {
             payment: format!("7-{order:032}"),
             is_refund: amount < 0,
+            fee: 0,
             reference: reference.into(),
             amount,
         };
