@@ -7,6 +7,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::{Context as _, Result, ensure};
+use onsale_tools::local::provider::Row;
 use serde_json::{Value, json};
 
 use super::Operator;
@@ -24,10 +25,10 @@ impl Operator {
 
     pub(super) fn audit(&mut self) -> Result<()> {
         self.fleet.log("audit");
-        let shop = self.shop.clone();
+        let (shop, statement) = (self.shop.clone(), self.fleet.provider.statement()?);
         for purchase in self.purchases().filter(|it| !it.may_be_partial) {
             await_chargeback(&shop, purchase)?;
-            resolve_uncertain(&shop, purchase)?;
+            resolve_uncertain(&shop, purchase, &statement)?;
             check_tickets(&shop, purchase)?;
         }
         let buyers = self.crowd.buyers.iter().chain([&self.buyer]);
@@ -79,6 +80,7 @@ impl Operator {
                 ("checked orders paid at the provider", is_checked && purchase.payment.is_certain()),
                 ("checked season tickets", is_checked && purchase.is_season()),
                 ("checked refunds", is_checked && purchase.refund.is_certain()),
+                ("checked chargebacks", purchase.is_charged_back && !purchase.may_be_partial),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
                 ("excused: orders lost or refunded in the last seconds", !purchase.lost_tickets.is_empty()),
                 ("checked payments that were lost in the last seconds", purchase.is_payment_lost),
@@ -112,8 +114,9 @@ fn await_chargeback(shop: &Shop, purchase: &Purchase) -> Result<()> {
     })
 }
 
-/// Does what a partner does after a disaster: it looks up its last payments and repeats its last refunds.
-fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
+/// Does what a partner does after a disaster: it looks up its last payments, and repeats those of its last refunds
+/// that are still due. The tickets of a payment that the provider has refunded in full must end without that.
+fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase, statement: &[Row]) -> Result<()> {
     if !purchase.is_uncertain() {
         return Ok(());
     }
@@ -125,8 +128,12 @@ fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
     }
     if purchase.refund == Fact::Maybe {
         shop.await_season(purchase)?;
-        // A rejection means that the tickets are gone already, which is checked next.
-        shop.refund(purchase)?;
+        let name = purchase.reference();
+        let amounts = statement.iter().filter(|row| row.payment == name).map(|row| row.amount);
+        if amounts.reduce(|sum, amount| sum + amount) != Some(0) {
+            // A rejection means that the tickets are gone already, which is checked next.
+            shop.refund(purchase)?;
+        }
         purchase.refund = Fact::acknowledged(true);
     }
     Ok(())

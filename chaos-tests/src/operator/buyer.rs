@@ -133,20 +133,13 @@ impl Buyer {
         Ok(())
     }
 
-    /// Buys a ticket or a season ticket at the provider.
-    pub(crate) fn buy_at_provider(&mut self) -> Result<()> {
-        let is_season = self.rng.random();
-        self.start_payment(is_season)?;
-        self.pay()
-    }
-
-    /// Has the bank take back the newest payment, if that has unused tickets. Returns whether it did.
-    pub(crate) fn charge_back(&mut self, provider: &provider::RunningProvider) -> Result<bool> {
+    /// Has the bank take back the newest payment, if that has unused tickets.
+    pub(crate) fn charge_back(&mut self, provider: &provider::RunningProvider) -> Result<()> {
         let Some(purchase) = newest_unused(&mut self.purchases).filter(|it| it.payment.is_certain()) else {
-            return Ok(false);
+            return Ok(());
         };
         purchase.is_charged_back = true;
-        provider.dispute(&purchase.reference(), "lost").map(|()| true)
+        provider.dispute(&purchase.reference(), "lost")
     }
 
     fn scan(&mut self) -> Result<()> {

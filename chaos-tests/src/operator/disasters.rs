@@ -1,7 +1,8 @@
 //! The disaster-recovery procedures, which may lose the last few seconds of writes. Each is the one command of
 //! `docs/operator/backup-and-restore.md`. The operator then only makes the decisions that the report leaves.
 //!
-//! Each one determines the time before which every write must survive, and kills the nodes during a burst of purchases.
+//! Each one determines the time before which every write must survive, and kills the nodes during a burst of purchases,
+//! just after a payment, a refund and a chargeback.
 
 use std::path::Path;
 
@@ -26,6 +27,8 @@ impl Operator {
         self.make_changes("changes by staff after a restore point")?;
         if self.rng.random() {
             self.buyer.refund()?;
+        } else if self.sometimes(0.5, "chargebacks after the restore point") {
+            self.buyer.charge_back(&self.fleet.provider)?;
         }
         if self.sometimes(0.3, "erasures after the restore point") {
             self.erase()?;
@@ -42,7 +45,7 @@ impl Operator {
     /// Restores the latest backup. With `point`, which is a time and the expected state then, restores to that time.
     pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
         // Lose all nodes. Writes that the backup does not cover may be lost with them.
-        self.buyer.buy_at_provider()?;
+        self.prepare_money()?;
         self.await_backup()?;
         let target = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
@@ -52,7 +55,11 @@ impl Operator {
             None
         };
         self.crowd.burst()?;
-        self.pause(500);
+        if moving.is_some() {
+            self.pause(500);
+        } else {
+            self.move_money()?;
+        }
         let mut lost = self.lose_members()?;
         drop(moving);
         let (backup, complete_ms) = (self.fleet.backup_dir(), backed_up_until_ms(&self.fleet)?);
@@ -106,6 +113,23 @@ impl Operator {
         self.reopen(&lost)
     }
 
+    /// Makes two paid orders and an open payment, which the disaster does not lose.
+    fn prepare_money(&mut self) -> Result<()> {
+        for _ in 0..3 {
+            self.buyer.start_payment(self.rng.random_bool(0.3))?;
+        }
+        (0..2).try_for_each(|_| self.buyer.pay())
+    }
+
+    /// Moves money at the provider in each way, so late that neither the backup nor a survivor is likely to have it.
+    fn move_money(&mut self) -> Result<()> {
+        self.buyer.refund()?;
+        self.buyer.charge_back(&self.fleet.provider)?;
+        self.buyer.pay()?;
+        self.pause(100);
+        Ok(())
+    }
+
     /// Kills a member at some point of its start or of the recovery, and starts it again.
     fn crash_member(&mut self) -> Result<()> {
         let victim = self.any_member();
@@ -124,7 +148,12 @@ impl Operator {
         })?;
         self.fleet.log(&format!("{report:?}"));
         ensure!(report.new_backup.is_some(), "the backup has not continued: {report:?}");
-        *self.tally.entry("orders reinstated by a recovery".into()).or_default() += report.reinstated_orders as usize;
+        for (label, count) in [
+            ("orders reinstated by a recovery", report.reinstated_orders),
+            ("payments, refunds and disputes that only the provider knew", report.repaired_payments),
+        ] {
+            *self.tally.entry(label.into()).or_default() += count as usize;
+        }
         for event in self.staff.open_events() {
             let resume = format!("events resume {event}");
             if report.decisions.iter().any(|it| it.text.contains(&resume)) {
@@ -170,11 +199,8 @@ impl Operator {
         self.reopen(&lost)
     }
 
-    /// Kills all members just after a chargeback, stops the buyers, and returns the lost nodes.
+    /// Kills all members, stops the buyers, and returns the lost nodes.
     fn lose_members(&mut self) -> Result<Vec<u64>> {
-        let is_charged_back = self.buyer.charge_back(&self.fleet.provider)?;
-        *self.tally.entry("chargebacks in flight at a disaster".into()).or_default() += usize::from(is_charged_back);
-        self.pause(100);
         let lost = std::mem::take(&mut self.fleet.members);
         lost.iter().for_each(|node| self.fleet.kill(*node));
         self.crowd.cut_off()?;
@@ -183,7 +209,7 @@ impl Operator {
 
     /// Kills all other members during a burst, marks the writes that may be lost, and returns the killed nodes.
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
-        self.buyer.buy_at_provider()?;
+        self.prepare_money()?;
         let complete_ms = self.await_caught_up(&survivors)?;
         self.fleet.log(&format!("the survivors are complete until {complete_ms}"));
         self.fleet.members.retain(|it| !survivors.contains(it));
@@ -194,6 +220,7 @@ impl Operator {
             self.await_backup()?;
         }
         self.crowd.burst()?;
+        self.move_money()?;
         let lost = self.lose_members()?;
         // What only the backup has must come back too.
         let complete_ms = complete_ms.max(backed_up_until_ms(&self.fleet)?);
