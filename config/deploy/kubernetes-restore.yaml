@@ -1,4 +1,4 @@
-# Restores node 1's volume while the StatefulSet is scaled to 0. See docs/operator/backup-and-restore.md.
+# Restores node 1's volume while the StatefulSet is scaled to 0. See docs/reference/restores.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
@@ -29,7 +29,7 @@ spec:
       containers:
         - name: restore
           image: onsale:0.5.0
-          # Set --from to the location of the old backup.
+          # Set --from to the location of the backup.
           args:
             [restore, --in-place, --from, "s3://tickets/onsale",
              --config, /etc/onsale/onsale-1/onsale.toml, /var/lib/onsale]

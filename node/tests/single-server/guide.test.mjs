@@ -248,7 +248,7 @@ test("the single-server guide", async (t) => {
     await shell(`setpriv --reuid onsale --regid onsale --clear-groups ${drill}`);
     await shell("systemctl stop onsale && rm -r /etc/onsale/* /var/lib/onsale/*");
     await shell(setup);
-    const [, restore] = /## Restore a lost server.*?```sh(.*?)```/s.exec(read("docs/operator/backup-and-restore.md"));
+    const [, restore] = /## Restore a lost server.*?```sh(\s+systemctl stop.*?)```/s.exec(read("docs/operator/backup-and-restore.md"));
     await shell(`set -e${restore}`);
     await until("the shop is back", responds(`${SHOP}/healthz/sales`));
     await buyer.reload();
