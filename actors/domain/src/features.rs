@@ -154,6 +154,7 @@ features! {
     5 SeasonReturns "A season ticket can be returned for less than its price, under the refund tiers of each date.";
     5 PlatformIbans "An IBAN that an operator has named as the platform's is that in later events too.";
     5 CheaperPlaces "A ticket that moves to a cheaper category in another hall gets the difference back.";
+    5 LostSeasonParts "If a loss of data reverses a season ticket from the counter, its lost dates are owed too.";
     5 RestatedEdits "An edit of a series that a loss of data has left on some of its dates reaches the others.";
     5 ImportMappings "Undoing an import forgets the saved mapping of its columns.";
     5 UnverifiedOrders "An order under a typed address does not use up the limits of the inbox's verified owner.";

@@ -14,6 +14,7 @@ pub mod card;
 mod dispute;
 mod guard;
 mod invariants;
+mod lost_parts;
 mod messages;
 mod money;
 mod part;
@@ -27,6 +28,7 @@ mod table;
 pub use crate::bounds::PINNED_MS;
 pub use crate::replay::seasons::step::{DECIDE_WITHIN_MS, SeasonStep};
 pub use dispute::{DisputeStatus, SeasonDispute};
+pub use lost_parts::LostPart;
 pub use money::Share;
 pub(crate) use table::Seasons;
 
@@ -64,6 +66,8 @@ pub struct Season {
     pub is_return: bool,
     /// After a lost dispute, the refunds that stand: of every part in the first event, and otherwise of this one.
     pub final_refunds: Vec<(SaleId, i64)>,
+    /// The lost parts that this event has taken over, each with its price until that is owed.
+    pub lost_parts: Vec<(SaleId, i64)>,
 }
 
 /// The facts that all parts of a season ticket share.
@@ -114,7 +118,7 @@ pub enum StepReply {
 
 // `stored!` defines a type's binary encoding. `dispute` was added later, behind extension marker 9. The original
 // encoding starts with an event ID, which is far too small to be mistaken for such a marker.
-stored!(Season: terms others [492: 1 is_return, 2 final_refunds] standing round stage refusal share kept; added 9: dispute);
+stored!(Season: terms others [492: 1 is_return, 2 final_refunds, 3 lost_parts] standing round stage refusal share kept; added 9: dispute);
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 Settled);
@@ -171,6 +175,7 @@ impl Season {
             dispute: SeasonDispute::default(),
             is_return: false,
             final_refunds: Vec::new(),
+            lost_parts: Vec::new(),
         }
     }
 

@@ -1,5 +1,5 @@
 //! `SellSeasonAtCounter`: works like `BuySeason` for money that a clerk takes. When the purchase commits, each event
-//! records its own part at the till.
+//! records its own part at the till. `prices` has the price of each part, which is owed if that part is lost.
 
 use super::PaymentReference;
 use super::service::SeatsResult;
@@ -13,12 +13,13 @@ impl Sale {
         &mut self,
         partner: PartnerId,
         (hold, order): (HoldId, OrderId),
-        events: &[SaleId],
+        (events, prices): (&[SaleId], &[i64]),
         (payment, tender): (&PaymentReference, &Tender),
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let seats = self.buy_season(partner, hold, order, events, payment, changes)?;
-        self.begin_round(order, Some(tender), changes);
+        let shares = Vec::from_iter(events.iter().copied().zip(prices.iter().copied()));
+        self.begin_round(order, Some((tender, shares.as_slice())), changes);
         Ok(seats)
     }
 }

@@ -448,8 +448,9 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.rebook(partner, step, changes);
     163 SellSeasonAtCounter "sell_season_at_counter" Operator Neither Remembered Other 4 =>
         { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference, tender: Tender }
+        [1 prices: Vec<i64> => LostSeasonParts]
         seasons: Ok(()),
-        apply: sale.sell_season_at_counter(partner, (*hold, *order), events, (payment, tender), changes);
+        apply: sale.sell_season_at_counter(partner, (*hold, *order), (events, prices), (payment, tender), changes);
     164 OfferRenewals "offer_renewals" Operator Frees Repeated Other 4 =>
         { period: crate::season::renewal::Period, offers: Vec<crate::season::renewal::Offer> }
         seasons: Ok(()), apply: sale.offer_renewals(period, offers, changes);

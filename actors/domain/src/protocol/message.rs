@@ -113,6 +113,11 @@ pub enum Message {
         order: crate::ids::OrderId,
         amount: i64,
     },
+    /// From an event without a part of a reversed season ticket. A receiver without one passes it on to the `rest`.
+    LostSeasonPart {
+        part: crate::season::LostPart,
+        rest: Vec<SaleId>,
+    },
     SeasonDispute {
         order: crate::ids::OrderId,
         status: crate::season::DisputeStatus,
@@ -163,6 +168,7 @@ stored!(Message:
     11 SeasonDispute { order status },
     60 ShareBalances { shares },
     12 SeasonRefunds { order amount },
+    13 LostSeasonPart { part rest },
     61 ShareClaim { id claim [1 replaced] },
     62 RefundExchangeFee { order child },
     30 Offer { offer body },
@@ -212,6 +218,7 @@ impl Sale {
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
             Message::SeasonRefunds { order, amount } => self.receive_season_refunds(order, (from, to), amount),
+            Message::LostSeasonPart { part, rest } => self.receive_lost_season_part(part, &rest),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
             Message::SeasonKey { key, events } => self.receive_season_key((from, to), key, events),
             Message::SeasonCards { first, cards } => self.receive_season_cards((first, to), cards),

@@ -206,6 +206,9 @@ impl Sale {
             }
             _ => None,
         };
+        if matches!(status, Status::Reversed { .. }) && !part.is_applied(self, &cx) {
+            part.write_off(self, &cx);
+        }
         if let Some(finding) = finding {
             self.report_discrepancy(part.name(), record.plan.orders(), finding);
         }

@@ -125,6 +125,9 @@ pub(crate) trait Part {
         true
     }
 
+    /// Settles what the buyer has paid for a part that is not in effect, when the transaction is reversed.
+    fn write_off(&self, _sale: &mut Sale, _cx: &Context<'_>) {}
+
     /// Compensates for a committed part, because another cannot be redone. Returns `false` if the part stays in effect.
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) -> bool;
 }

@@ -3,7 +3,7 @@
 //! Every step looks at the event's record first. An earlier release, a reinstatement, or a transaction that the first
 //! event has lost may already have pinned or settled the part.
 
-use super::{DisputeStatus, PURCHASE_ROUND, Refusal, Season, SeasonStatus, Share, Stage, Terms};
+use super::{DisputeStatus, LostPart, PURCHASE_ROUND, Refusal, Season, SeasonStatus, Share, Stage, Terms};
 use crate::after_sale::{EventStatus, ReversalReason};
 use crate::change::Change;
 use crate::ids::{OrderId, SaleId};
@@ -44,11 +44,14 @@ pub struct Purchase {
     pub seats: Vec<SeatRun>,
     /// `None` if the partner has collected the money.
     pub charge: Option<(ChargeName, Money)>,
-    /// Each event's share of the charge.
+    /// Each event's share of the charge, or of what the clerk has taken.
     pub shares: Vec<(SaleId, i64)>,
     /// Set if a clerk has taken the money.
     pub tender: Option<Tender>,
 }
+
+/// How a clerk was paid, and how much for each event.
+type CounterSale<'a> = (&'a Tender, &'a [(SaleId, i64)]);
 
 stored!(Round: order number terms goal);
 stored!(Goal: 1 Buy { purchase }, 2 Cancel, 3 Revoke { status }, 4 Return);
@@ -56,7 +59,7 @@ stored!(Purchase: seats charge shares tender);
 
 impl Sale {
     /// Begins the transaction for the first event's current round. If that is decided already, so is the transaction.
-    pub(crate) fn begin_round(&mut self, order: OrderId, tender: Option<&Tender>, changes: &mut Vec<Change>) {
+    pub(crate) fn begin_round(&mut self, order: OrderId, counter: Option<CounterSale<'_>>, changes: &mut Vec<Change>) {
         let Some(season) = self.season(order).cloned() else {
             return;
         };
@@ -65,7 +68,7 @@ impl Sale {
             order,
             number: season.round,
             terms: season.terms.clone(),
-            goal: self.round_goal(order, &season, tender),
+            goal: self.round_goal(order, &season, counter),
         };
         let plan =
             Plan { coordinator: season.terms.first, participants: season.others, work: Work::Season(Box::new(round)) };
@@ -78,7 +81,7 @@ impl Sale {
         }
     }
 
-    fn round_goal(&self, order: OrderId, season: &Season, tender: Option<&Tender>) -> Goal {
+    fn round_goal(&self, order: OrderId, season: &Season, counter: Option<CounterSale<'_>>) -> Goal {
         let placed = self.order(order);
         if season.round != PURCHASE_ROUND {
             // A test-mode reset refunds the payment and deletes the order.
@@ -102,8 +105,8 @@ impl Sale {
         let purchase = Box::new(Purchase {
             seats: sold.or(held).unwrap_or_default(),
             charge,
-            shares: season.kept.clone(),
-            tender: tender.cloned(),
+            shares: counter.map_or_else(|| season.kept.clone(), |(_, shares)| shares.to_vec()),
+            tender: counter.map(|(tender, _)| tender.clone()),
         });
         Goal::Buy { purchase }
     }
@@ -206,13 +209,32 @@ impl Part for Round {
             sale.repay_season(self.order, &season, amount);
             sale.put_season(self.order, season);
         }
+        if let Some((tender, _)) = self.counter_sale() {
+            sale.owe_lost_parts(self.order, tender);
+        }
         self.is_purchase()
+    }
+
+    fn write_off(&self, sale: &mut Sale, cx: &Context<'_>) {
+        if let Some((tender, shares)) = self.counter_sale()
+            && let Some(&(event, price)) = shares.iter().find(|(event, price)| *event == cx.actor && *price > 0)
+        {
+            let others = Vec::from_iter(shares.iter().map(|(other, _)| *other).filter(|other| *other != event));
+            sale.pass_on_lost_part(LostPart { order: self.order, event, price, tender: tender.clone() }, &others);
+        }
     }
 }
 
 impl Round {
     pub fn of(transaction: &Transaction) -> Option<&Round> {
         if let Work::Season(round) = &transaction.plan.work { Some(round) } else { None }
+    }
+
+    fn counter_sale(&self) -> Option<CounterSale<'_>> {
+        let Goal::Buy { purchase } = &self.goal else {
+            return None;
+        };
+        Some((purchase.tender.as_ref()?, purchase.shares.as_slice()))
     }
 
     fn is_purchase(&self) -> bool {

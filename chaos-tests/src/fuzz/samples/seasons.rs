@@ -37,7 +37,7 @@ pub(super) fn all() -> Vec<Service> {
         NoteShare { order, left: 200 },
         NoteDispute { order: OrderId(42), first: SaleId(7), status: DisputeStatus::Open },
         AdvanceSeasons,
-        SellSeasonAtCounter { hold, order, events: vec![SaleId(7), SaleId(8)], payment: PaymentReference::default(), tender: Default::default() },
+        SellSeasonAtCounter { hold, order, events: vec![SaleId(7), SaleId(8)], payment: PaymentReference::default(), tender: Default::default(), prices: vec![] },
         OfferRenewals { period, offers: vec![offer] },
         InviteRenewals { invitation: invitation.into(), orders: vec![order] },
         HoldRenewal { hold, buyer: BuyerId(1), code: 6, cart: Box::default() },

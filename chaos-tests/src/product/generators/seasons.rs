@@ -1,5 +1,6 @@
 //! Generators for season cards, renewals, and season tickets at the counter.
 
+use onsale_domain::Feature;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
 use onsale_domain::price::PurchaseOptions;
@@ -46,7 +47,8 @@ fn renew_at_counter(d: &Draw<'_>) -> Option<()> {
     if d.one_in(4) {
         return Some(());
     }
-    d.send(Service::SellSeasonAtCounter { hold, order, events, payment: reference(), tender: d.tender() })
+    let prices = if d.sale.has(Feature::LostSeasonParts) { vec![1_000; events.len()] } else { Vec::new() };
+    d.send(Service::SellSeasonAtCounter { hold, order, events, payment: reference(), tender: d.tender(), prices })
 }
 
 /// Keeps all but one of the standing places for a short time, so that buyers and the renewal compete for them.

@@ -237,11 +237,13 @@ fn describe_lost_money(actor: SaleId, sale: &Sale, found: &Discrepancy) -> Optio
     let Goal::Buy { purchase } = &Round::of(record)?.goal else {
         return None;
     };
+    let price = purchase.shares.iter().find(|(event, _)| *event == actor);
     Some(match &purchase.charge {
         Some((_, paid)) => format!(
             "The buyer paid {} for all dates. Check that the payment provider refunds all of it",
             format_amount(paid.amount, paid.currency())
         ),
+        None if price.is_some() => "The first date that has kept its order shows this date's price as owed too".into(),
         None => "The refunds that the other events show lack this date's share. Have the seller return the whole \
             price that it collected for the season ticket"
             .into(),

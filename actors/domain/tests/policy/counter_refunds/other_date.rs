@@ -3,6 +3,7 @@
 mod baskets;
 mod by_buyer;
 mod orphans;
+mod seasons;
 mod sources;
 
 use onsale_domain::check_in::Scan;

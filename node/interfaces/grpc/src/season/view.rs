@@ -26,6 +26,7 @@ pub fn season(season: Season) -> pb::GetSeasonResponse {
         dispute: _,
         is_return: _,
         final_refunds: _,
+        lost_parts: _,
     } = season;
     let state = match standing {
         SeasonStatus::Unsold if is_undecided => SeasonState::Confirming,

@@ -73,7 +73,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         VerifiedSignOn => vec![],
         TransfersOutlastDowntime => vec![],
         DailyQuotas => vec![],
-        ProviderComparison | RestatedEdits => vec![],
+        ProviderComparison | RestatedEdits | LostSeasonParts => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
         ReservedVouchers => vec![],

@@ -8,6 +8,7 @@ use onsale_api::problem::Problem;
 use onsale_api::requests::{self, CounterHold, CounterOrder};
 use onsale_api::responses::PrintedOrder;
 use onsale_api::text::id_text;
+use onsale_domain::Feature;
 use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
 use onsale_domain::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
@@ -44,6 +45,9 @@ pub struct SeasonCart {
     places: Vec<String>,
     /// The price for all events, in minor units.
     total: i64,
+    /// The price in each of the events.
+    #[serde(skip)]
+    prices: Vec<i64>,
     currency: String,
 }
 
@@ -133,6 +137,7 @@ async fn read_holds(admin: &Admin, ids: &[u64], hold: HoldId) -> Answer<SeasonCa
             return Err(Problem::rejected(Rejection::AnotherCurrency).with("event_id", id).into());
         }
         cart.total += part.total;
+        cart.prices.push(part.total);
     }
     Ok(cart)
 }
@@ -198,7 +203,8 @@ async fn begin(
     let (expected, tendered) = (request.total, request.tendered);
     let (hold, payment, contact) = request.into_domain()?;
     let (ids, partner, order) = (events(admin, event_id).await?, seller(caller).0, OrderId(key.0));
-    check_amounts(read_holds(admin, &ids, hold).await?.total, expected, tendered)?;
+    let SeasonCart { total, prices, .. } = read_holds(admin, &ids, hold).await?;
+    check_amounts(total, expected, tendered)?;
     let replica = admin.leading_replica(event_id)?;
     admin.read(&replica, move |sale, _| check_printable(sale, partner)).await??;
     // The season code is derived from the ticket secret.
@@ -221,6 +227,7 @@ async fn begin(
         events: ids.into_iter().map(SaleId).collect(),
         payment,
         tender: till::current_tender(admin, caller, event_id, method).await,
+        prices: if Feature::LostSeasonParts.is_active_at(admin.map().log_level()) { prices } else { Vec::new() },
     };
     admin.command_as(seller(caller), event_id, key, sell.into()).await?;
     Ok(())
