@@ -1,4 +1,4 @@
-//! `onsale new-cluster`: lets a node that others can reach found a cluster of its own.
+//! `onsale new-cluster`: lets a node that buyers or partners can reach found a cluster of its own.
 //!
 //! Without that request, a lost or unmounted volume would bring up an empty cluster at the address of the real one. The
 //! request is a file in the data directory, so it counts once, and is lost together with the data.
@@ -47,8 +47,7 @@ fn create_dir(dir: &Path) -> io::Result<()> {
 pub(crate) fn check(config: &Config) -> anyhow::Result<()> {
     let dir = &config.node.data_dir;
     let is_alone = config.cluster.founders.is_empty() && config.cluster.join.is_empty();
-    let is_proxied = is_public(&config.http.public_url) && is_public(&config.shop.public_url);
-    let is_reachable = !config.is_loopback_only() || config.https.enabled || is_proxied;
+    let is_reachable = !config.is_loopback_only() || config.https.enabled || is_public(&config.shop.public_url);
     ensure!(
         !is_alone || !is_reachable || has_data(dir) || dir.join(REQUEST_FILE).exists(),
         "node.data_dir {0} is empty, and this node would create a new cluster. If its volume is not mounted, mount it. \
@@ -82,6 +81,9 @@ mod tests {
         let (dir, mut config) = (tempfile::tempdir().unwrap(), Config::default());
         config.node.data_dir = dir.path().join("data");
         check(&config).expect("trying it on loopback needs no request");
+        let mut proxied = config.clone();
+        proxied.shop.public_url = "https://tickets.example".into();
+        assert!(check(&proxied).is_err());
         config.node.partner_address = "192.0.2.1:7100".into();
         assert!(check(&config).unwrap_err().to_string().contains("onsale new-cluster"));
         request(&config.node.data_dir).unwrap();

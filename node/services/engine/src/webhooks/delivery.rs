@@ -54,7 +54,9 @@ pub(super) async fn run(node: Arc<Webhooks>) {
 impl Webhooks {
     /// Returns a webhook if this node has to deliver it.
     fn deliverable(&self, id: &str) -> Option<Arc<PartnerWebhook>> {
-        let leads = self.cluster.leader(ROOT_GROUP) == Some(self.cluster.node_id());
+        // The feed of a history that was replaced may announce orders that no longer exist.
+        let leads =
+            self.cluster.leader(ROOT_GROUP) == Some(self.cluster.node_id()) && self.cluster.sales_stop().is_none();
         self.cluster.map().webhooks.get(id).filter(|it| leads && !it.is_paused).cloned()
     }
 }
