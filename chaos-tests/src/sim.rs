@@ -14,6 +14,7 @@
 //!      ├─ nemesis        injects and heals faults
 //!      ├─ procedure      adds, drains, promotes and replaces nodes, step by step
 //!      ├─ sites          a standby site, for planned and forced takeovers
+//!      ├─ lost_site      checks that the site which was replaced no longer sells
 //!      ├─ room_operator  sends operator commands to waiting rooms
 //!      ├─ shop           the clients, and the history of their calls
 //!      ├─ provider       an unreliable payment provider
@@ -34,6 +35,7 @@ pub mod fault;
 mod http;
 mod inventory;
 pub mod links;
+mod lost_site;
 pub mod nemesis;
 pub mod node;
 mod panics;

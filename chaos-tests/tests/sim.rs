@@ -138,10 +138,11 @@ fn passes_trips_and_slots_survive_planned_takeovers() {
     );
 }
 
-/// A standby's fast clock must not make its copy appear newer than it is.
+/// A standby's fast clock must not make its copy appear newer than it is. The old site runs on, and must not sell.
 #[test]
 fn a_forced_takeover_loses_only_what_it_announces() {
-    run_until_covered(3, "clock_drift,forced_takeover", &["forced_takeover", "order_lost_as_announced"]);
+    let names = ["forced_takeover", "order_lost_as_announced", "old_node_without_lease", "old_node_fenced"];
+    run_until_covered(3, "clock_drift,forced_takeover", &names);
 }
 
 #[test]

@@ -6,7 +6,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use onsale_api::recovery::{LastRecovery, RecoveryStep};
 use onsale_api::text::time_text;
 use onsale_backup::{Backup, Store};
@@ -177,13 +177,16 @@ impl Operator {
         let standbys = self.add_standbys(count)?;
         let lost = self.lose_all_but(standbys)?;
         let force = format!("standby take-over {} --force", self.fleet.site);
+        // Without the confirmation, the takeover must end the lost site's lease, and wait for that.
+        let waits = self.sometimes(0.4, "takeovers that wait for the lease");
+        let confirmation = if waits { "" } else { "--primary-is-off" };
         let node = self.any_member();
         // Without `--lose-since`, the command only reports from when writes would be lost. This closure reads that
         // time, and returns the command that accepts the loss.
         let confirmed_command = |fleet: &mut Fleet| {
             let (Ok(output) | Err(output)) = fleet.ctl(node, &force).map_err(|it| it.to_string());
             let (_, since) = output.rsplit_once("--lose-since ").context(output.clone())?;
-            Ok(format!("{force} --primary-is-off --lose-since {since}"))
+            Ok(format!("{force} {confirmation} --lose-since {since}"))
         };
         let args = self.fleet.retry_until("the takeover states its loss", confirmed_command)?;
         let first = self.spawn_with_crash(node, &args)?;
@@ -243,6 +246,9 @@ impl Operator {
         self.fleet.await_redundancy()?;
         self.read_report()?;
         self.audit()?;
+        if !lost.is_empty() && self.sometimes(0.3, "lost nodes that reach only the backup") {
+            self.check_fence(lost)?;
+        }
         self.crowd.start();
         if self.sometimes(0.5, "reboots of the lost nodes") {
             let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
@@ -254,6 +260,25 @@ impl Operator {
         }
         lost.iter().try_for_each(|node| self.fleet.wipe(*node))?;
         self.grow()
+    }
+
+    /// Brings the lost nodes back while their successors are down, so that only the backup can stop them.
+    fn check_fence(&mut self, lost: &[u64]) -> Result<()> {
+        let members = self.fleet.members.clone();
+        members.iter().for_each(|node| self.fleet.kill(*node));
+        lost.iter().try_for_each(|node| self.fleet.start(*node))?;
+        for node in lost {
+            self.fleet.retry_until("a lost node has found the fence", |fleet| {
+                match fleet.network.send(*node, "/readyz", None) {
+                    Err(error) if error.to_string().contains("has replaced this cluster") => Ok(Ok(())),
+                    Err(error) => Err(error),
+                    Ok(_) => Ok(Err(anyhow!("node {node} is ready, although it was replaced"))),
+                }
+            })??;
+        }
+        lost.iter().for_each(|node| self.fleet.kill(*node));
+        members.iter().try_for_each(|node| self.fleet.start(*node))?;
+        self.fleet.await_redundancy().map(drop)
     }
 
     /// Waits until `nodes` have applied everything acknowledged so far. Returns the time at which the wait began.

@@ -77,6 +77,9 @@ kinds! {
     FindPayment = "lost_payment_recorded",
     FindRefund = "lost_refund_recorded",
     FindDispute = "lost_dispute_recorded",
+    // After a forced takeover, a node of the old site ran on its own, and had stopped selling for this reason.
+    FindFence = "old_node_fenced",
+    LoseLease = "old_node_without_lease",
     // A transaction between actors ended.
     CommitExchange = "exchange_committed",
     AbortExchange = "exchange_aborted",

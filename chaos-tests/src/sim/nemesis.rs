@@ -18,6 +18,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::oneshot::Receiver;
 
+use super::coverage;
 use super::fault::{Counts, Kind};
 use super::links::LinkFaultId;
 use super::plan::Plan;
@@ -62,6 +63,8 @@ pub struct Nemesis {
     moves: moves::Moves,
     /// Nodes that have left the cluster permanently.
     pub removed: BTreeSet<NodeId>,
+    /// What the finished procedures have observed.
+    pub(crate) coverage: coverage::Counts,
     violations: Vec<String>,
 }
 
@@ -144,6 +147,7 @@ impl Nemesis {
             logic: LogicFaults::default(),
             moves: moves::Moves::default(),
             removed: BTreeSet::new(),
+            coverage: coverage::Counts::default(),
             violations: Vec::new(),
         }
     }
@@ -225,6 +229,7 @@ impl Nemesis {
         {
             self.counts.add(maintenance.kind, 1);
             self.violations.append(&mut maintenance.procedure.violations);
+            self.coverage.merge(&maintenance.procedure.lost_site.coverage);
             self.maintenance = None;
         }
         self.poll_lost_site(sim);

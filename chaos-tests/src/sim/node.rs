@@ -37,7 +37,7 @@ pub(crate) struct NodeProcess {
     pub seed: u64,
     pub trace: Trace,
     pub monitor: ApplyMonitor,
-    pub witness: Arc<SimWitness>,
+    pub witness: SimWitness,
 }
 
 impl NodeProcess {
@@ -83,7 +83,7 @@ impl NodeProcess {
             Ok(engine) => {
                 trace.event(&host, "started", format_args!(""));
                 if awaits_witness {
-                    engine.cluster.set_witness(Some(witness));
+                    engine.cluster.set_witness(Some(witness.link(computer.id)));
                 }
                 if detects_bots {
                     follow_holds(&engine);

@@ -17,6 +17,7 @@ use tokio::sync::oneshot::{Receiver, error::TryRecvError};
 
 use super::apply_monitor::ApplyMonitor;
 use super::computer::NodeHandle;
+use super::lost_site::LostSite;
 use super::plan::{Plan, partner_address, peer_address};
 use super::simulator::Simulator;
 use super::sites::{self, Site, WEST};
@@ -38,6 +39,7 @@ pub struct Procedure {
     step_start: Option<Duration>,
     last_error: String,
     pub violations: Vec<String>,
+    pub(crate) lost_site: LostSite,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -73,11 +75,19 @@ pub enum Step {
     CatchUp,
     /// Asks for a planned takeover until the site sells.
     TakeOver(Site),
+    /// Cuts the first site off from all other hosts.
+    LoseSite {
+        has_witness: bool,
+    },
     /// Cuts the power of the first site.
-    LoseSite,
+    SwitchSiteOff,
     ForceTakeover,
     /// Starts the first site again on its old disks.
     ReviveSite,
+    /// Checks for this long that the first site decides no command.
+    MustNotSell(Duration),
+    ReconnectWitness,
+    ReconnectSite,
     /// Waits until each node of the first site has exited as expelled, and the nemesis has switched it off.
     AwaitExpulsion,
 }
@@ -93,6 +103,7 @@ impl Procedure {
             step_start: None,
             last_error: "not asked yet".into(),
             violations: Vec::new(),
+            lost_site: LostSite::default(),
         }
     }
 
@@ -162,11 +173,30 @@ impl Procedure {
                     self.finish_step();
                 }
             }
-            Step::LoseSite => {
+            Step::LoseSite { has_witness } => {
+                self.lost_site.cut_off(sim, has_witness);
+                self.finish_step();
+            }
+            Step::SwitchSiteOff => {
                 for node in WEST.nodes {
                     sim.cut_power(node, None);
                 }
-                sim.monitor.lose_site(sim.now.ms());
+                self.finish_step();
+            }
+            Step::MustNotSell(duration) => {
+                if self.lost_site.probe(sim, rng) {
+                    self.violations.push("the first site still sells after a forced takeover".into());
+                    self.finish_step();
+                } else if step_start + duration <= now {
+                    self.finish_step();
+                }
+            }
+            Step::ReconnectWitness => {
+                sim.witness.cut_off(&[]);
+                self.finish_step();
+            }
+            Step::ReconnectSite => {
+                self.lost_site.reconnect(sim);
                 self.finish_step();
             }
             Step::ReviveSite => {

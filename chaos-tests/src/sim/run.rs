@@ -156,6 +156,7 @@ impl Runner {
         if result.is_ok() {
             result = self.check_final_state(sim, plan, shop);
         }
+        self.coverage.merge(&nemesis.coverage);
         let (counts, violations) = nemesis.report(sim);
         self.faults.merge(&counts);
         self.violations.extend(violations);

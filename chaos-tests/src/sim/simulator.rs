@@ -39,7 +39,7 @@ pub struct Simulator {
     down: BTreeMap<NodeId, Down>,
     /// The nodes that exited by themselves, each with its reason.
     pub exits: Vec<(NodeId, String)>,
-    witness: Arc<SimWitness>,
+    pub(crate) witness: SimWitness,
 }
 
 struct Down {
@@ -74,7 +74,7 @@ impl Simulator {
             links: LinkFaults::default(),
             down: BTreeMap::new(),
             exits: Vec::new(),
-            witness: Default::default(),
+            witness: SimWitness::default(),
         }
     }
 

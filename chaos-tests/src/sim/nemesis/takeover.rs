@@ -23,8 +23,8 @@ impl Nemesis {
         }
         // The cluster starts in the west, and each completed takeover switches sides.
         let site = [EAST, WEST][self.counts.get(kind) as usize % 2];
-        let steps = if kind == Kind::PlannedTakeover {
-            vec![Step::TakeOver(site)]
+        let procedure = if kind == Kind::PlannedTakeover {
+            Procedure::new(&self.plan, Vec::new(), [Step::TakeOver(site)])
         } else {
             // The link between the sites fails first, so that there are orders to lose.
             let partition_time = Duration::from_millis(self.rng.random_range(0..3_000));
@@ -33,16 +33,19 @@ impl Nemesis {
                 ends_at: sim.elapsed() + partition_time + self.plan.tick * 2,
                 undo: Undo::Links(sim.break_links(LinkFault::Cut(cut))),
             });
-            vec![
-                Step::Wait(partition_time),
-                Step::LoseSite,
-                Step::ForceTakeover,
-                Step::ReviveSite,
-                Step::AwaitExpulsion,
-                Step::Settle,
-            ]
+            let (has_witness, loses_power) = (self.rng.random_range(0..3) == 0, self.rng.random_bool(0.5));
+            let mut steps = vec![Step::Wait(partition_time), Step::LoseSite { has_witness }];
+            if loses_power {
+                steps.extend([Step::SwitchSiteOff, Step::ForceTakeover, Step::ReviveSite]);
+            } else {
+                steps.push(Step::ForceTakeover);
+            }
+            // The site has time to elect its leaders.
+            let must_not_sell = Step::MustNotSell(self.plan.election_limit() / 2);
+            steps.extend([must_not_sell, Step::ReconnectWitness, must_not_sell]);
+            steps.extend([Step::ReconnectSite, Step::AwaitExpulsion, Step::Settle]);
+            Procedure::new(&self.plan, WEST.nodes.into(), steps)
         };
-        let procedure = Procedure::new(&self.plan, Vec::new(), steps);
         self.maintenance = Some(Maintenance { kind, procedure });
         Some(format!("by {}", site.name))
     }
