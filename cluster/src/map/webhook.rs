@@ -1,4 +1,5 @@
-//! The partners' own webhooks, each with its position in the partner's feed. A webhook ends with its key.
+//! The partners' own webhooks, each with its position in the partner's feed. A webhook stops with its key, and
+//! keeps its position until another key takes it over.
 //!
 //! Settings and progress have separate revisions, so that the partner and the sending node do not overwrite each other.
 
@@ -9,6 +10,7 @@ use prost::Message as _;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{ApiKey, Map, MapRejection};
+use crate::level;
 
 pub const WEBHOOKS_MAX: usize = 500;
 /// An account is a partner with one organiser, or with all.
@@ -29,12 +31,17 @@ fn belongs_to(webhook: &PartnerWebhook, key: Option<&ApiKey>) -> bool {
 }
 
 impl Map {
+    /// Returns whether the credential that chose a webhook's URL and secret still exists. Nothing is sent otherwise.
+    pub fn has_key_of(&self, webhook: &PartnerWebhook) -> bool {
+        belongs_to(webhook, self.keys.get(&webhook.key_id))
+    }
+
     pub(super) fn put_webhook(&mut self, put: &PartnerWebhook) -> Result<(), MapRejection> {
         let stored = self.webhooks.get(&put.id);
         if put.revision.checked_sub(1) != Some(stored.map_or(0, |it| it.revision)) {
             return Err(MapRejection::EpochMoved);
         }
-        if !belongs_to(put, self.keys.get(&put.key_id)) {
+        if !self.has_key_of(put) {
             return Err(MapRejection::UnknownKey);
         }
         if put.encoded_len() > BYTES_MAX {
@@ -67,7 +74,9 @@ impl Map {
     }
 
     pub(super) fn end_webhooks(&mut self) {
-        self.webhooks.retain(|_, it| belongs_to(it, self.keys.get(&it.key_id)));
+        if self.log_level() < level::STOPPED_WEBHOOKS {
+            self.webhooks.retain(|_, it| belongs_to(it, self.keys.get(&it.key_id)));
+        }
     }
 }
 

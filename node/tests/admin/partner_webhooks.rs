@@ -147,15 +147,19 @@ fn webhook_carries_only_what_its_key_reaches_and_ends_with_it() {
         assert_eq!(error_reason(other.call(take_over.clone())), "UNKNOWN_WEBHOOK");
         assert!(!other.call(delete.clone()).unwrap().deleted);
     }
-    successor.call(take_over).unwrap();
+    // The webhook stops with its key, and its next key gets what happened meanwhile.
     node.call_ok("DELETE", &format!("/v1/keys/{}", keys[0].0), "");
     successor.buy(opera);
     node.post(&format!("/v1/events/{opera}/orders/{order}/cancel"), "");
+    let stopped = successor.list().remove(0);
+    assert!(stopped.paused && stopped.error.contains("take_over"), "{stopped:?}");
+    assert!(successor.call(pb::UpdateWebhookRequest { take_over: false, ..take_over.clone() }).is_err());
+    successor.call(take_over).unwrap();
     assert_eq!(receiver.take().json()["type"], "onsale.feed.refund");
     node.call_ok("DELETE", &format!("/v1/keys/{}", keys[1].0), "");
     let left = all(&node);
-    assert_eq!((left.len(), &left[0]["partner_id"]), (1, &json!(2)));
-    assert!(!left[0].to_string().contains("hidden"));
+    assert_eq!(Vec::from_iter(left.iter().map(|it| it["paused"] == true)), [true, false]);
+    assert!(!left[1].to_string().contains("hidden"));
 }
 
 #[test]

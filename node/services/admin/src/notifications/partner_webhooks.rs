@@ -10,7 +10,8 @@ use crate::Admin;
 
 impl Admin {
     pub fn partner_webhooks(&self) -> PartnerWebhookList {
-        let mut webhooks = Vec::from_iter(self.map().webhooks.values().map(|it| {
+        let map = self.map();
+        let mut webhooks = Vec::from_iter(map.webhooks.values().map(|it| {
             let progress = it.progress.clone().unwrap_or_default();
             PartnerWebhook {
                 webhook_id: it.id.clone(),
@@ -18,7 +19,7 @@ impl Admin {
                 organiser: Some(it.organiser.clone()).filter(|name| !name.is_empty()),
                 key_id: it.key_id.clone(),
                 origin: Vec::from_iter(it.url.split(['/', '?', '#']).take(3)).join("/"),
-                paused: it.is_paused,
+                paused: it.is_paused || !map.has_key_of(it),
                 delivered_at: (progress.delivered_at_ms > 0)
                     .then(|| timestamp::format(progress.delivered_at_ms as i64)),
                 failure_count: progress.failure_count,

@@ -57,7 +57,8 @@ impl Webhooks {
         // The feed of a history that was replaced may announce orders that no longer exist.
         let leads =
             self.cluster.leader(ROOT_GROUP) == Some(self.cluster.node_id()) && self.cluster.sales_stop().is_none();
-        self.cluster.map().webhooks.get(id).filter(|it| leads && !it.is_paused).cloned()
+        let map = self.cluster.map();
+        map.webhooks.get(id).filter(|it| leads && !it.is_paused && map.has_key_of(it)).cloned()
     }
 }
 

@@ -26,6 +26,8 @@ use crate::privacy_search::verified_master_keys;
 
 const URL_BYTES_MAX: usize = 1_000;
 const PREVIOUS_SECRET_MS: u64 = 24 * 3_600_000;
+const KEY_ENDED: &str =
+    "the webhook's API key was revoked or changed. Check its URL, and resume it with take_over in UpdateWebhook";
 const BUSY: WebhookError = WebhookError::Failed(FailureReason::Busy);
 
 pub enum WebhookError {
@@ -91,13 +93,13 @@ impl Requests {
         if webhook.url != url || webhook.kinds != kinds || webhook.secret_request != id {
             return Err(WebhookError::Rejected(Rejection::KeyReused));
         }
-        Ok(pb::CreateWebhookResponse { secret: self.secret(&webhook)?, webhook: Some(view(&webhook)) })
+        Ok(pb::CreateWebhookResponse { secret: self.secret(&webhook)?, webhook: Some(self.view(&webhook)) })
     }
 
     pub fn list(&self) -> pb::ListWebhooksResponse {
         let map = self.node.cluster.map();
         let own = map.webhooks.values().filter(|it| self.owns(it));
-        pb::ListWebhooksResponse { webhooks: own.map(|it| view(it)).collect() }
+        pb::ListWebhooksResponse { webhooks: own.map(|it| self.view(it)).collect() }
     }
 
     pub async fn update(&self, request: pb::UpdateWebhookRequest) -> Result<pb::UpdateWebhookResponse> {
@@ -117,9 +119,11 @@ impl Requests {
         }
         if is_moved || request.take_over {
             self.take_over(&mut webhook);
+        } else if !self.node.cluster.map().has_key_of(&webhook) {
+            return Err(WebhookError::Invalid("take_over", format!("must be set, because {KEY_ENDED}")));
         }
         webhook.is_paused = request.paused.unwrap_or(webhook.is_paused);
-        Ok(pb::UpdateWebhookResponse { webhook: Some(view(&self.store(webhook).await?)) })
+        Ok(pb::UpdateWebhookResponse { webhook: Some(self.view(&self.store(webhook).await?)) })
     }
 
     pub async fn delete(&self, request: pb::DeleteWebhookRequest) -> Result<pb::DeleteWebhookResponse> {
@@ -138,11 +142,14 @@ impl Requests {
             self.set_secret(&mut webhook, request_id, previous).await?;
             webhook = self.store(webhook).await?;
         }
-        Ok(pb::RotateWebhookSecretResponse { secret: self.secret(&webhook)?, webhook: Some(view(&webhook)) })
+        Ok(pb::RotateWebhookSecretResponse { secret: self.secret(&webhook)?, webhook: Some(self.view(&webhook)) })
     }
 
     pub async fn test(&self, request: pb::TestWebhookRequest) -> Result<pb::TestWebhookResponse> {
         let webhook = self.find(&request.webhook_id)?;
+        if !self.node.cluster.map().has_key_of(&webhook) {
+            return Err(WebhookError::Invalid("webhook_id", KEY_ENDED.into()));
+        }
         let secrets = self.node.secrets(&webhook).ok_or(WebhookError::NoSecret)?;
         let message = Notification {
             id: self.request_id(&[])?,
@@ -183,7 +190,15 @@ impl Requests {
             };
             self.change(Change::PutWebhookProgress(progress)).await?;
         }
-        Ok(pb::RedeliverWebhookResponse { webhook: Some(view(&self.find(&request.webhook_id)?)) })
+        Ok(pb::RedeliverWebhookResponse { webhook: Some(self.view(&self.find(&request.webhook_id)?)) })
+    }
+
+    fn view(&self, webhook: &PartnerWebhook) -> pb::Webhook {
+        let mut view = view(webhook);
+        if !self.node.cluster.map().has_key_of(webhook) {
+            (view.paused, view.error) = (true, KEY_ENDED.into());
+        }
+        view
     }
 
     fn organiser(&self) -> &str {
