@@ -11,6 +11,7 @@ const KEPT: &[KeptDefault] = &[
     KeptDefault::OpenMetrics,
     KeptDefault::OptionalSecondFactor,
     KeptDefault::Plaintext,
+    KeptDefault::UnprotectedSessions,
     KeptDefault::UnlimitedEmail,
     KeptDefault::UnlimitedPartners,
 ];

@@ -240,3 +240,22 @@ fn retried_requests_add_one_key_or_member() {
         (keys.matches("Retries").count() == 3).then_some(())
     });
 }
+
+#[test]
+fn sessions_and_links_depend_on_the_master_key() {
+    let mut node = TestNode::start();
+    let operator = node.local.operator_key().to_owned();
+    let signed_in = session(&accept(&node, &invite(&node, &operator, "a@opera.example", &["scanner"])));
+    let invitation = invite(&node, &operator, "b@opera.example", &["scanner"]);
+    let [own, other] = ["master.key", "other.key"].map(|name| node.local.directory().join(name));
+    std::fs::write(&other, "ab".repeat(32)).unwrap();
+    // The same data with another master key stands for a copy of the data directory.
+    for (file, status) in [(other, 401), (own, 200)] {
+        node.local.kill(0);
+        node.local.reconfigure(0, |config| config.privacy.master_key.clone_from(&file)).unwrap();
+        node.local.restart(0).unwrap();
+        node.local.wait_ready(0, std::time::Duration::from_secs(60)).unwrap();
+        assert_eq!(node.call_as(&signed_in, "GET", "/v1/session", "").status, status);
+        assert_eq!(accept(&node, &invitation).status, status);
+    }
+}

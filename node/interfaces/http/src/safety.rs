@@ -16,7 +16,7 @@ pub fn routes(routes: &mut RouteTable) {
         .response::<UnsafeSettings>()
         .summary("Lists an event's unsafe settings, each with the request that fixes it.");
     routes.delete("/v1/kept-defaults/{default}", needs(ManageKeys), drop_kept_default)
-        .summary("Drops an unsafe default that an upgrade has kept: `open_metrics`, `optional_second_factor`, `unlimited_email` or `unlimited_partners`.");
+        .summary("Drops an unsafe default that an upgrade has kept. Its name is its `kind` among the unsafe settings.");
     routes.delete("/v1/keys/{key_id}/all-orders", needs(ManageKeys).organiser_scoped(), limit_key)
         .summary("Limits a box-office key to the orders of its partner.");
 }

@@ -206,6 +206,11 @@ impl Authenticator {
         }
     }
 
+    /// Returns the keys that sign access tokens and password links, oldest first.
+    pub fn signing_keys(&self) -> Vec<PassKey> {
+        self.keys.signing_keys()
+    }
+
     /// Verifies one of the cluster's own tokens, without looking up its key.
     pub fn read_token(&self, token: &str, now_ms: u64) -> Result<AccessClaims, Refused> {
         let claims = access_token::read(&self.keys.signing_keys(), token, now_ms)?;

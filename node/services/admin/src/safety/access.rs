@@ -17,9 +17,10 @@ use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office};
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
-const DROPPABLE: [(&str, KeptDefault); 4] = [
+const DROPPABLE: [(&str, KeptDefault); 5] = [
     ("open_metrics", KeptDefault::OpenMetrics),
     ("optional_second_factor", KeptDefault::OptionalSecondFactor),
+    ("unprotected_sessions", KeptDefault::UnprotectedSessions),
     ("unlimited_email", KeptDefault::UnlimitedEmail),
     ("unlimited_partners", KeptDefault::UnlimitedPartners),
 ];
@@ -47,6 +48,9 @@ impl Admin {
                 }
                 KeptDefault::UnlimitedPartners if settings.partner_calls_per_s == PARTNER_CALLS_PER_S => {
                     (message!("unsafe.rate"), message!("unsafe.rate_fix"))
+                }
+                KeptDefault::UnprotectedSessions if !settings.has_local_console => {
+                    (message!("unsafe.sessions"), message!("unsafe.sessions_fix"))
                 }
                 _ => continue,
             };
@@ -105,6 +109,10 @@ impl Admin {
             // Managers would be locked out if nobody could set up a factor.
             let master = self.shop_master().await;
             master.map_err(|error| Problem::new(Reason::Conflict, format!("cannot store second factors: {error}")))?;
+        }
+        if default == KeptDefault::UnprotectedSessions {
+            let master = self.shop_master().await;
+            master.map_err(|error| Problem::new(Reason::Conflict, format!("cannot protect sessions: {error}")))?;
         }
         self.change_map(Change::DropKeptDefault(default.into())).await
     }

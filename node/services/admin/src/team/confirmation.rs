@@ -46,7 +46,9 @@ impl Admin {
     /// outside a request's task, are never refused.
     pub(crate) fn require_confirmation(&self) -> Result<(), Problem> {
         let router = self.router();
-        CREDENTIAL.try_with(|it| check(it.trim(), &router.pass_keys(), router.latest_ms())).unwrap_or(Ok(()))
+        CREDENTIAL
+            .try_with(|it| check(it.trim(), &self.authenticator().signing_keys(), router.latest_ms()))
+            .unwrap_or(Ok(()))
     }
 
     /// Checks a session's password, and returns a confirmed session that ends at the same time.
@@ -64,7 +66,7 @@ impl Admin {
     /// Returns the team member whose session this is.
     pub(super) fn own_account(&self, token: &str) -> Result<(ApiKey, AccessClaims), Problem> {
         let (caller, router) = (self.authorize(token)?, self.router());
-        let session = access_token::read(&router.pass_keys(), token, router.latest_ms());
+        let session = access_token::read(&self.authenticator().signing_keys(), token, router.latest_ms());
         let user = self.map().keys.get(&caller.key_id).cloned();
         let reason = "only a team member has a password and a second factor here. Sign in as one";
         user.zip(session.ok())
@@ -74,7 +76,8 @@ impl Admin {
 
     /// Signs a session again, without extending it.
     pub(super) fn continue_session(&self, user: &ApiKey, session: &AccessClaims) -> Result<Token, Problem> {
-        access_token::resign(&self.router().pass_keys(), session, &user.fingerprint()).ok_or_else(no_signing_key)
+        access_token::resign(&self.authenticator().signing_keys(), session, &user.fingerprint())
+            .ok_or_else(no_signing_key)
     }
 }
 

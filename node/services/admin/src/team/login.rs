@@ -56,7 +56,7 @@ impl Admin {
         authenticated_ms: Option<u64>,
     ) -> Result<Token, Problem> {
         self.ensure_signing_key().await?;
-        let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
+        let (keys, now_ms) = (self.authenticator().signing_keys(), self.router().latest_ms());
         let (id, fingerprint) = (&user.key_id, user.fingerprint());
         access_token::sign(&keys, id, &fingerprint, lifetime, now_ms, authenticated_ms).ok_or_else(no_signing_key)
     }

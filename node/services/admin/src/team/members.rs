@@ -11,7 +11,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::team::{self, EditMember, InviteMember, MemberLink, RenewLink, Team, TeamMember};
 use onsale_api::text::time_text;
-use onsale_auth::pass::PassKeys as _;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{password, password_link, username};
@@ -299,8 +298,7 @@ impl Admin {
         } else {
             ("invite", "invitation", access.invited_until_ms)
         };
-        // Links are signed with the same cluster keys as waiting-room passes.
-        let signing = self.router().pass_keys().pop();
+        let signing = self.authenticator().signing_keys().pop();
         let signing = signing.ok_or_else(no_signing_key)?;
         let token = password_link::sign(&signing, key, expires_ms);
         let link = format!("{}/#{fragment}={token}", self.console_url(&access.console_url));

@@ -31,7 +31,7 @@ impl Admin {
     }
 
     fn verify_link(&self, token: &str) -> Result<ApiKey, Problem> {
-        let (map, keys) = (self.map(), self.router().pass_keys());
+        let (map, keys) = (self.map(), self.authenticator().signing_keys());
         let key = password_link::verify(&keys, token.trim(), self.now_ms(), |key_id| map.keys.get(key_id));
         let reason = message!("team.link");
         // `identify_certified` checks that the account is still valid.

@@ -114,7 +114,7 @@ impl Admin {
         if user.second_factor().is_none() {
             return self.user_token(&user, lifetime, Some(authenticated_ms)).await;
         }
-        let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
+        let (keys, now_ms) = (self.authenticator().signing_keys(), self.router().latest_ms());
         let fingerprint = challenge_fingerprint(&user);
         let challenge = access_token::sign(&keys, key_id, &fingerprint, CHALLENGE_TTL, now_ms, None);
         Err(code_required().with("challenge", challenge.ok_or_else(no_signing_key)?.0))
@@ -126,7 +126,7 @@ impl Admin {
         code: Option<&str>,
         lifetime: Duration,
     ) -> Result<Token, Problem> {
-        let (keys, now_ms) = (self.router().pass_keys(), self.router().latest_ms());
+        let (keys, now_ms) = (self.authenticator().signing_keys(), self.router().latest_ms());
         let user = access_token::read(&keys, challenge, now_ms).ok().and_then(|claims| {
             let user = self.map().keys.get(&claims.key_id).cloned();
             user.filter(|user| claims.is_for(&challenge_fingerprint(user)))

@@ -10,7 +10,8 @@ use onsale_auth::pass::PassKeys as _;
 use onsale_auth::secret::random;
 use onsale_auth::{Identity, access_token, key};
 use onsale_cluster::level;
-use onsale_cluster::map::TokenScope;
+use onsale_cluster::map::{KeptDefault, TokenScope};
+use onsale_engine::routing::Router as _;
 use onsale_proto::log::v1::RevokeTokens;
 use onsale_proto::log::v1::map_change::Change;
 use subtle::ConstantTimeEq as _;
@@ -72,7 +73,7 @@ impl Admin {
         self.ensure_signing_key().await?;
         let configured = &self.parts.settings.operator_key;
         if bearer == configured {
-            let (keys, secret) = (self.router().pass_keys(), configured.as_bytes());
+            let (keys, secret) = (self.authenticator().signing_keys(), configured.as_bytes());
             let signed = access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms, None);
             signed.ok_or_else(no_signing_key)
         } else if key::parse(bearer).is_some() {
@@ -121,6 +122,10 @@ impl Admin {
     }
 
     pub(crate) async fn ensure_signing_key(&self) -> Result<(), Problem> {
+        // A master key that was created later would end the sessions and links that were signed without it.
+        if !self.map().keeps(KeptDefault::UnprotectedSessions) && self.router().master_file().awaits_creation() {
+            let _logged = Box::pin(self.shop_master()).await;
+        }
         if self.router().pass_keys().is_empty()
             && let Err(Refusal::Problem(problem)) = self.make_pass_key().await
         {

@@ -160,7 +160,7 @@ impl Admin {
             return self.member_session(owner, &claims, lifetime).await;
         }
         self.ensure_signing_key().await?;
-        let session = config.session(&claims, &self.router().pass_keys(), lifetime, now_ms);
+        let session = config.session(&claims, &self.authenticator().signing_keys(), lifetime, now_ms);
         session.map_err(|error| Problem::new(Reason::Unauthenticated, describe(error)))
     }
 

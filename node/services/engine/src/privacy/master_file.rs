@@ -98,13 +98,18 @@ impl MasterKeyFile {
         self.read().map_err(|error| self.refuse(&error))
     }
 
-    /// Like `open`, but first creates the file if that is allowed.
-    pub(crate) fn open_or_create(&self) -> Result<Arc<MasterKeys>, Rejection> {
+    /// Returns whether the node has no key yet, and may create one.
+    pub fn awaits_creation(&self) -> bool {
         let is_first = {
             let cache = self.cache();
             cache.keyring.is_none() && cache.master.is_none()
         };
-        if self.may_create && is_first && !self.path.exists() {
+        self.may_create && is_first && !self.path.exists()
+    }
+
+    /// Like `open`, but first creates the file if that is allowed.
+    pub(crate) fn open_or_create(&self) -> Result<Arc<MasterKeys>, Rejection> {
+        if self.awaits_creation() {
             self.create().map_err(|error| self.refuse(&error))?;
         }
         self.open()

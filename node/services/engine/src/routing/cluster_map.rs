@@ -11,7 +11,7 @@ use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use onsale_cluster::Cluster;
 use onsale_cluster::level::{self, Level};
-use onsale_cluster::map::{Map, SaleEntry, SaleState, TokenId, TokenScope, TrustPurpose};
+use onsale_cluster::map::{KeptDefault, Map, SaleEntry, SaleState, TokenId, TokenScope, TrustPurpose};
 use onsale_cluster::types::NodeId;
 use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
 use tokio::sync::watch;
@@ -328,8 +328,18 @@ impl Keys for ClusterRouter {
         self.map().is_some_and(|map| map.sellers.owner(partner.0).is_some())
     }
 
+    /// Binds the map's keys to the master key, so that a copy of the data directory cannot forge a session. A node
+    /// without a master key uses them as they are, because its operator must be able to sign in and see the problem.
     fn signing_keys(&self) -> Vec<PassKey> {
-        self.pass_keys()
+        let is_bound = self.map().is_some_and(|map| !map.keeps(KeptDefault::UnprotectedSessions));
+        let Some(master) = is_bound.then(|| self.master_file().read_in_use()).flatten() else {
+            return self.pass_keys();
+        };
+        let bind = |key: PassKey| {
+            let bound = PassKey::new(master.derive("staff sessions", &key.secret), key.made_at_ms);
+            PassKey { key_id: key.key_id, ..bound }
+        };
+        self.pass_keys().into_iter().map(bind).collect()
     }
 }
 
