@@ -12,6 +12,7 @@ const KEPT: &[KeptDefault] = &[
     KeptDefault::OptionalSecondFactor,
     KeptDefault::Plaintext,
     KeptDefault::UnprotectedSessions,
+    KeptDefault::SharedHost,
     KeptDefault::UnlimitedEmail,
     KeptDefault::UnlimitedPartners,
 ];

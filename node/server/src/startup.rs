@@ -517,12 +517,12 @@ async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, adm
     let forward = HttpForwarder::new(net);
     if !config.cluster.join.is_empty() {
         joining::join(&config, config.cluster.join_address(), &forward, &cluster).await?;
-        return require_tls(&config, &cluster).await;
+        return require_safe_addresses(&config, &cluster).await;
     }
     if config.cluster.founders.len() > 1 {
         joining::found_or_join(&config, &forward, &cluster).await?;
     }
-    require_tls(&config, &cluster).await?;
+    require_safe_addresses(&config, &cluster).await?;
     let founders = founders(&config);
     let is_first = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
     if is_first && config.http.operator_key.is_empty() {
@@ -531,16 +531,22 @@ async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, adm
     Ok(())
 }
 
-/// Stops a node that would serve the network without TLS. Only the cluster map knows whether the installation did so
-/// before an upgrade, so this waits for it.
-async fn require_tls(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
-    if !config.lacks_tls() {
+/// Stops a node that would serve the network without TLS, or the shop on the console's host. Only the cluster map knows
+/// whether the installation could do so before an upgrade, so this waits for it.
+async fn require_safe_addresses(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
+    if !config.lacks_tls() && !config.has_shared_host() {
         return Ok(());
     }
     while !cluster.ready() {
         tokio::time::sleep(READY_POLL).await;
     }
-    if !cluster.map().keeps(KeptDefault::Plaintext) {
+    if config.has_shared_host() && !cluster.map().keeps(KeptDefault::SharedHost) {
+        bail!(
+            "shop.public_url: has the same host as http.public_url, so browsers would send the console's cookie to the \
+             shop. Give each a host name of its own"
+        );
+    }
+    if config.lacks_tls() && !cluster.map().keeps(KeptDefault::Plaintext) {
         bail!(
             "tls.directory: is required, because an address is not a loopback address and keys would cross the network \
              as plain text. Run `onsale certs init`, or set tls.allow_plaintext = true on a network that you trust"

@@ -733,6 +733,8 @@ console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, t
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration
 console-detail-unsafe-metrics = anybody who reaches the console's address can read all sales figures at /metrics
 console-detail-unsafe-metrics_fix = require a key. Give Prometheus one first, or its scrape stops
+console-detail-unsafe-host = the shop has the console's host name, so browsers send it the console's cookie
+console-detail-unsafe-host_fix = give http.public_url a host name of its own
 console-detail-unsafe-sessions = anybody who has a copy of a data directory can sign in as an operator
 console-detail-unsafe-sessions_fix = sign sessions with the master key. Everybody signs in again, and open invitations must be sent again
 console-detail-unsafe-factor = the password of a manager or an operator is enough to redirect money

@@ -311,6 +311,12 @@ impl Config {
         !self.tls.is_on() && !self.tls.allow_plaintext && !self.is_loopback_only()
     }
 
+    /// Returns whether browsers would send the console's cookie to the shop. Cookies ignore ports and schemes.
+    pub(crate) fn has_shared_host(&self) -> bool {
+        let shop = self.shop.settings().map(|it| it.public_url).unwrap_or_default();
+        onsale_engine::shops::share_public_host(&shop, &self.http.public_url)
+    }
+
     /// Returns whether the console is meant only for this machine, as when somebody tries Onsale.
     pub(crate) fn has_local_console(&self) -> bool {
         is_loopback(&self.node.http_address) && !onsale_engine::shops::is_public(&self.http.public_url)

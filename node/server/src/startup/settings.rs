@@ -32,6 +32,7 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
         cluster_secret: config.cluster.secret.clone(),
         has_tls: config.tls.is_on(),
         serves_plaintext: !config.tls.is_on() && !config.is_loopback_only(),
+        has_shared_host: config.has_shared_host(),
         pending_audit_dir: config.node.data_dir.join("pending-audit"),
         retention_every_s: config.privacy.retention_every_s,
         providers,

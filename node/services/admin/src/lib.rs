@@ -103,6 +103,8 @@ pub struct Settings {
     pub has_tls: bool,
     /// Whether the node has no TLS, and an address that is not on loopback.
     pub serves_plaintext: bool,
+    /// Whether the shop and the console have the same public host name.
+    pub has_shared_host: bool,
     pub retention_every_s: u32,
     /// The directory for the audit records of unfinished calls.
     pub pending_audit_dir: std::path::PathBuf,

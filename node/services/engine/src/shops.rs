@@ -67,6 +67,12 @@ pub fn is_public(url: &str) -> bool {
     })
 }
 
+/// Returns whether two URLs have the same host, and it is not this machine's loopback.
+pub fn share_public_host(first: &str, second: &str) -> bool {
+    let host = |url: &str| Some(url.trim().parse::<ureq::http::Uri>().ok()?.host()?.to_ascii_lowercase());
+    is_public(first) && host(first) == host(second)
+}
+
 /// The partner ID and the name of Onsale's own shop.
 pub const OWN_SHOP: (u16, &str) = (60_000, "Onsale shop");
 
@@ -123,5 +129,12 @@ mod tests {
         assert_eq!(shops.of(PartnerId(1), "Opera").len(), URLS_MAX);
         assert!(shops.of(PartnerId(1), "Club").is_empty());
         assert!(shops.of(PartnerId(2), "Opera").is_empty());
+    }
+
+    #[test]
+    fn public_host_is_shared_whatever_the_port_or_path() {
+        assert!(share_public_host("https://a.example", "http://A.example:8443/office"));
+        assert!(!share_public_host("https://a.example", "https://office.a.example"));
+        assert!(!share_public_host("http://127.0.0.1:7600", "http://127.0.0.1:7200") && !share_public_host("", ""));
     }
 }

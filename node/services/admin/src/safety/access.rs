@@ -89,6 +89,11 @@ impl Admin {
             let (kind, subject) = ("no_rate_limit".to_owned(), String::new());
             found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
         }
+        if caller.organiser.is_none() && settings.has_shared_host {
+            let (risk, remedy) = (message!("unsafe.host"), message!("unsafe.host_fix"));
+            let (kind, subject) = ("shared_host".to_owned(), String::new());
+            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
+        }
         if caller.organiser.is_none() && settings.serves_plaintext {
             let (risk, remedy) = (message!("unsafe.plaintext"), message!("unsafe.plaintext_fix"));
             let (kind, subject) = ("plaintext".to_owned(), String::new());

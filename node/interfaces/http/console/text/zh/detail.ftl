@@ -649,6 +649,8 @@ console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在�
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。
 console-detail-unsafe-metrics = 任何能访问控制台地址的人都可以通过 /metrics 读取全部销售数据。
 console-detail-unsafe-metrics_fix = 要求提供密钥。请先为 Prometheus 配置密钥，否则抓取会中断。
+console-detail-unsafe-host = 商店与控制台使用同一主机名，浏览器会把控制台的 Cookie 发送给商店。
+console-detail-unsafe-host_fix = 为 http.public_url 设置单独的主机名。
 console-detail-unsafe-sessions = 任何持有数据目录副本的人都可以以运维人员身份登录。
 console-detail-unsafe-sessions_fix = 改用主密钥签署会话。所有人需要重新登录，尚未接受的邀请需要重新发送。
 console-detail-unsafe-factor = 只需管理员或运营人员的密码即可更改收款去向。
