@@ -13,6 +13,7 @@ const KEPT: &[KeptDefault] = &[
     KeptDefault::Plaintext,
     KeptDefault::UnprotectedSessions,
     KeptDefault::SharedHost,
+    KeptDefault::UncheckedLinks,
     KeptDefault::UnlimitedEmail,
     KeptDefault::UnlimitedPartners,
 ];

@@ -4,6 +4,7 @@ use serde_json::{Value, json};
 
 use crate::admin::client::{self, ApiCall, Reply, until};
 use crate::admin::matrix::fixture::{CIRCUS, OPERA, TestNode, best_hold, id, id_text, now_ms, rfc3339};
+use onsale_mocks::smtp::Smtp;
 
 pub const PASSWORD: &str = "correct horse battery";
 
@@ -258,4 +259,17 @@ fn sessions_and_links_depend_on_the_master_key() {
         assert_eq!(node.call_as(&signed_in, "GET", "/v1/session", "").status, status);
         assert_eq!(accept(&node, &invitation).status, status);
     }
+}
+
+#[test]
+fn shared_mail_server_sends_no_link_to_a_site_that_an_organiser_chose() {
+    let (mut node, smtp) = (TestNode::start(), Smtp::start());
+    node.call_ok("PUT", "/v1/mail-server", &smtp.settings().to_string());
+    let [(_, owner), _] = [OPERA, CIRCUS].map(|it| node.add_key(json!({ "role": "organiser", "organiser": it })));
+    let invitation = invite(&node, &owner, "a@opera.example", &["scanner"]).json();
+    assert!(invitation["email_error"].to_string().contains("http.public_url"), "{invitation}");
+
+    let staff = json!({ "email": "ops@example.org", "roles": ["sre"], "console_url": "https://inviter.example" });
+    node.post("/v1/team", &staff.to_string());
+    assert_eq!(invite(&node, &owner, "b@opera.example", &["scanner"]).json()["emailed"], true);
 }

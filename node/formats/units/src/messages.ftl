@@ -598,6 +598,7 @@ console-detail-team-length = the new password must have { $least } to { $most } 
 console-detail-team-link = this link has expired, was already used or has been replaced. Sign in, or ask for a new link
 console-detail-team-often = too many sign-in attempts for this username. Try again in a minute
 console-detail-team-outlive = until: must be no later than { $until }, when your own key expires
+console-detail-team-link_host = a shared mail server sends this link only once an operator has set http.public_url
 console-detail-team-past = the end of access must be in the future
 # $url is cut to 200 characters.
 console-detail-team-reach = cannot reach { $url }: { $why }
@@ -733,6 +734,8 @@ console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, t
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration
 console-detail-unsafe-metrics = anybody who reaches the console's address can read all sales figures at /metrics
 console-detail-unsafe-metrics_fix = require a key. Give Prometheus one first, or its scrape stops
+console-detail-unsafe-links = an organiser can make a shared mail server send invitations that lead to any site
+console-detail-unsafe-links_fix = email such links only if http.public_url is set. Set it first, or invitations must be passed on by hand
 console-detail-unsafe-host = the shop has the console's host name, so browsers send it the console's cookie
 console-detail-unsafe-host_fix = give http.public_url a host name of its own
 console-detail-unsafe-sessions = anybody who has a copy of a data directory can sign in as an operator

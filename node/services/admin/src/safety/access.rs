@@ -17,10 +17,11 @@ use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office};
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
-const DROPPABLE: [(&str, KeptDefault); 5] = [
+const DROPPABLE: [(&str, KeptDefault); 6] = [
     ("open_metrics", KeptDefault::OpenMetrics),
     ("optional_second_factor", KeptDefault::OptionalSecondFactor),
     ("unprotected_sessions", KeptDefault::UnprotectedSessions),
+    ("unchecked_links", KeptDefault::UncheckedLinks),
     ("unlimited_email", KeptDefault::UnlimitedEmail),
     ("unlimited_partners", KeptDefault::UnlimitedPartners),
 ];
@@ -51,6 +52,9 @@ impl Admin {
                 }
                 KeptDefault::UnprotectedSessions if !settings.has_local_console => {
                     (message!("unsafe.sessions"), message!("unsafe.sessions_fix"))
+                }
+                KeptDefault::UncheckedLinks if !settings.has_local_console && self.lacks_shared_console_url() => {
+                    (message!("unsafe.links"), message!("unsafe.links_fix"))
                 }
                 _ => continue,
             };

@@ -14,7 +14,7 @@ use onsale_api::text::time_text;
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::secret::random;
 use onsale_auth::{password, password_link, username};
-use onsale_cluster::map::{ApiKey, Map};
+use onsale_cluster::map::{ApiKey, KeptDefault, Map};
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_proto::log::v1::map_change::Change;
@@ -305,6 +305,7 @@ impl Admin {
         let is_throttled = |caller: &Operator| self.link_emails.check(caller.tenant().into(), 1).is_err();
         let sent = match self.email_to(key, occasion) {
             None => None,
+            Some(_) if !self.may_email_link(key) => Some(Err(message!("team.link_host"))),
             Some(_) if caller.is_some_and(is_throttled) => Some(Err("a team can send 200 links an hour".into())),
             Some(mut email) => {
                 (email.language, email.link) = (language.into(), link.clone());
@@ -319,6 +320,25 @@ impl Admin {
             emailed: sent == Some(Ok(())),
             email_error: sent.and_then(Result::err),
         })
+    }
+
+    /// Returns whether a member's link may be emailed. Without `http.public_url`, its inviter has chosen where it
+    /// leads, and one organiser must not point the emails of a shared server at its own site.
+    fn may_email_link(&self, key: &ApiKey) -> bool {
+        let map = self.map();
+        let url = key.access.as_ref().map_or("", |it| it.console_url.as_str());
+        let mut staff = map.keys.values().filter_map(|it| it.access.as_ref()).filter(|it| it.organiser.is_empty());
+        !self.lacks_shared_console_url()
+            || map.keeps(KeptDefault::UncheckedLinks)
+            || !onsale_engine::shops::is_public(url)
+            || map.mail_servers.keys().any(|owner| !owner.is_empty() && owner == serving_organiser(key))
+            // Only an operator can have chosen the console of the platform's own staff.
+            || staff.any(|it| it.console_url == url)
+    }
+
+    /// Returns whether several organisers use a console whose address the configuration does not state.
+    pub(crate) fn lacks_shared_console_url(&self) -> bool {
+        self.parts.settings.console_url.is_empty() && organisers(&self.map()).len() > 1
     }
 
     /// Addresses an email to a member. Returns `None` if there is no mail server, or the username is not an address.

@@ -527,6 +527,7 @@ console-detail-team-length = 新密码须为 { $least } 至 { $most } 个字符
 console-detail-team-link = 链接已过期、已使用或已被新链接取代。请直接登录，或申请新链接
 console-detail-team-often = 该账号尝试次数过多，请一分钟后重试
 console-detail-team-outlive = 截止时间不能晚于您自己的权限到期时间（{ $until }）
+console-detail-team-link_host = 运维人员设置 http.public_url 之后，共用的邮件服务器才会发送此链接。
 console-detail-team-past = 权限截止日不能早于今天
 console-detail-team-reach = 无法连接 { $url }：{ $why }
 console-detail-team-refused = 身份提供方拒绝了登录：{ $why }
@@ -649,6 +650,8 @@ console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在�
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。
 console-detail-unsafe-metrics = 任何能访问控制台地址的人都可以通过 /metrics 读取全部销售数据。
 console-detail-unsafe-metrics_fix = 要求提供密钥。请先为 Prometheus 配置密钥，否则抓取会中断。
+console-detail-unsafe-links = 主办方可以让共用的邮件服务器发送指向任意网站的邀请。
+console-detail-unsafe-links_fix = 仅在设置了 http.public_url 时才发送此类链接。请先完成设置，否则邀请需要手动转交。
 console-detail-unsafe-host = 商店与控制台使用同一主机名，浏览器会把控制台的 Cookie 发送给商店。
 console-detail-unsafe-host_fix = 为 http.public_url 设置单独的主机名。
 console-detail-unsafe-sessions = 任何持有数据目录副本的人都可以以运维人员身份登录。
