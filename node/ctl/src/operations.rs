@@ -148,8 +148,11 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
             client.call("DELETE", &path, &json!({}))?;
             Ok(Output::done(&format!("{key_id} can sign in without a code, and set up a new second factor")))
         }
-        Keys::Revoke { key_id, with_created } => {
-            let path = format!("/v1/keys/{}?with_created={with_created}", percent_encode(&key_id));
+        Keys::Revoke { key_id, with_created, keep_created } => {
+            let mut path = format!("/v1/keys/{}", percent_encode(&key_id));
+            if with_created || keep_created {
+                path += &format!("?with_created={with_created}");
+            }
             let mut ended: KeyList = client.get("/v1/keys").unwrap_or_default();
             client.call("DELETE", &path, &json!({}))?;
             // The list is not available to a caller who has revoked their own key.

@@ -162,7 +162,7 @@ fn keys_and_links_end_with_the_access_behind_them() {
     };
     let rotate = |[id, old]: [String; 2]| {
         let [_, new] = create(&old);
-        node.call_ok("DELETE", &format!("/v1/keys/{id}"), "");
+        node.call_ok("DELETE", &format!("/v1/keys/{id}?with_created=false"), "");
         new
     };
     let status = |key: &str| node.call_as(key, "GET", "/v1/gate/device", "").status;
@@ -185,7 +185,8 @@ fn keys_and_links_end_with_the_access_behind_them() {
         assert_eq!(preview("")["links"], json!([invited, joined]));
         assert_eq!(preview("?roles=scanner")["keys"].as_array().unwrap().len(), 2);
         assert_eq!(holders.map(status), [200; 3]);
-        node.call_ok(method, &format!("/v1/{route}/{name}"), body);
+        let query = if method == "DELETE" { "?with_created=false" } else { "" };
+        node.call_ok(method, &format!("/v1/{route}/{name}{query}"), body);
         assert_eq!(holders.map(status), [401, 401, 200]);
         assert_eq!([reset, invitation].map(|it| accept(&node, &it).status), [401; 2]);
         let again = node.call_as(&owner, "POST", &format!("/v1/team/{invited}/link"), "{}");
@@ -213,7 +214,7 @@ fn leaver_keeps_neither_a_login_nor_an_invitation() {
     let key = create(&second, None);
     let invitation = invite(&node, &key, "c@opera.example", &["organiser"]);
     node.call_ok("POST", "/v1/team/b@opera.example/take-over-keys", "");
-    node.call_ok("DELETE", "/v1/keys/b@opera.example", "");
+    node.call_ok("DELETE", "/v1/keys/b@opera.example?with_created=false", "");
     assert_eq!(node.call_as(&key, "GET", "/v1/team", "").status, 200);
     assert_eq!(accept(&node, &invitation).status, 401);
 }

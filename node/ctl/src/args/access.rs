@@ -71,6 +71,9 @@ pub enum Keys {
         /// Also revoke the keys and users that it created, directly or through others.
         #[arg(long)]
         with_created: bool,
+        /// Keep the keys and users that it created. If there are any, one of these two options is required.
+        #[arg(long, conflicts_with = "with_created")]
+        keep_created: bool,
     },
     /// Keep a team member's keys and paired phones working after that member leaves.
     TakeOver {

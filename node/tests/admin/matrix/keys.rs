@@ -62,7 +62,9 @@ fn organiser_finds_and_revokes_what_a_user_created() {
     assert!(child["created_by"] == "kim" && child["created_at"].is_string());
     let taken = node.call_as(&owner, "POST", "/v1/team/kim/take-over-keys", "");
     assert_eq!(taken.status, 204);
-    let revoked = node.call_as(&owner, "DELETE", "/v1/keys/kim", "");
+    let undecided = node.call_as(&owner, "DELETE", "/v1/keys/kim", "");
+    assert!(undecided.status == 400 && undecided.text().contains(&text(&child["key_id"])), "{}", undecided.text());
+    let revoked = node.call_as(&owner, "DELETE", "/v1/keys/kim?with_created=false", "");
     assert_eq!(revoked.status, 204);
     assert_eq!(session(&kim).status, 401);
     assert_eq!(session(&grandchild).status, 200);

@@ -259,7 +259,7 @@ impl Admin {
     }
 
     /// Revokes a key. `with_created` adds the keys that it created, even if it is already revoked itself.
-    pub async fn remove_key(&self, caller: &Operator, key_id: String, with_created: bool) -> Answer<()> {
+    pub async fn remove_key(&self, caller: &Operator, key_id: String, with_created: Option<bool>) -> Answer<()> {
         if key::parse(key_id.trim()).is_some() && !self.has_key(&key_id) {
             // A secret must not reach the log.
             let reason = "this is a complete API key. Specify only its ID, the eight characters after \
@@ -271,6 +271,10 @@ impl Admin {
             Some(own) => usernames::find(&map, &key_id, own),
             None => map.keys.get(&key_id),
         };
+        if let Some(key) = key.filter(|key| with_created.is_none() && self.may_remove(caller, key)) {
+            self.refuse_if_created_keys_remain(caller, key).await?;
+        }
+        let with_created = with_created.unwrap_or(false);
         // A removed owner would no longer be notified of changes.
         if with_created || key.is_some_and(|key| key.hash.is_empty()) {
             self.require_confirmation()?;
@@ -307,6 +311,27 @@ impl Admin {
             }
             outcome = Ok(());
         }
+    }
+
+    /// Makes the caller decide about the keys that would outlive their creator: they may be a thief's, or a successor.
+    async fn refuse_if_created_keys_remain(&self, caller: &Operator, key: &ApiKey) -> Result<(), Problem> {
+        const NAMED_MAX: usize = 20;
+        let (history, map) = (self.key_history().await?, self.map());
+        let ends_with_it = |created: &ApiKey| created.access.as_ref().is_some_and(|it| it.source == key.key_id);
+        let remaining: Vec<&str> = (history.descendants(&key.key_id).into_iter())
+            .filter_map(|id| map.keys.get(id))
+            .filter(|it| !ends_with_it(it) && caller.can_access(organiser_of(it)) && self.may_remove(caller, it))
+            .map(|it| username::strip_own_suffix(&it.key_id, caller.organiser.as_deref()))
+            .collect();
+        if remaining.is_empty() {
+            return Ok(());
+        }
+        let more = if remaining.len() > NAMED_MAX { " and more" } else { "" };
+        Err(Problem::bad_request(format!(
+            "with_created: is required, because this key has created {}{more}. If it has leaked, revoke those too \
+             (true, or --with-created). Otherwise keep them (false, or --keep-created). Nothing was revoked",
+            remaining[..remaining.len().min(NAMED_MAX)].join(", ")
+        )))
     }
 
     /// Revokes one key. `key` is the entry to which `name` resolves on this node, if any.

@@ -63,8 +63,9 @@ pub struct AddKey {
 #[derive(Debug, Default, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct RevokeKeyQuery {
-    /// Also revokes the keys and users that this one created, directly or through others.
-    pub with_created: bool,
+    /// Also revokes the keys and users that this one created, directly or through others. It is required if any of
+    /// them would stay valid.
+    pub with_created: Option<bool>,
 }
 
 impl AddKey {
