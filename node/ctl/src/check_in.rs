@@ -80,6 +80,8 @@ const DOCUMENT_MARK: char = '+';
 struct Gate {
     path: String,
     nodes: Vec<Client>,
+    /// Encrypts the stored bundle, which it could download anyway.
+    api_key: String,
     state: Mutex<State>,
     /// When the bundle was last downloaded. The lock also prevents concurrent syncs.
     renewed: Mutex<Option<Instant>>,
@@ -103,7 +105,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let gate = Arc::new(Gate {
         path: format!("/v1/events/{event}/gate"),
         nodes,
-        state: Mutex::new(State::open(dir, event)?),
+        api_key: args.key.clone(),
+        state: Mutex::new(State::open(dir, &args.key, event)?),
         renewed: Mutex::default(),
     });
     let is_denied = |problem: &Problem| matches!(problem.status, 401 | 403);
@@ -302,7 +305,7 @@ impl Gate {
         self.upload(node)?;
         let bundle = self.nodes[node].get(&format!("{}/bundle", self.path))?;
         let dir = self.state().dir.clone();
-        let stored = state::store(&dir, bundle)?;
+        let stored = state::store(&dir, &self.api_key, bundle)?;
         self.state().set_bundle(stored);
         Ok(())
     }

@@ -72,12 +72,16 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok((length > 0).then(|| text.into_owned()))
 }
 
-/// Replaces a JSON file atomically and durably. Only its owner may read it.
 pub(crate) fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+    write_bytes(file, &serde_json::to_vec(value)?)
+}
+
+/// Replaces a file atomically and durably. Only its owner may read it.
+pub(crate) fn write_bytes(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
     let write = || {
         let new = with_suffix(file, ".new");
         let mut out = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;
-        out.write_all(&serde_json::to_vec(value)?)?;
+        out.write_all(bytes)?;
         out.sync_all()?;
         std::fs::rename(new, file)?;
         File::open(file.with_file_name("."))?.sync_all()

@@ -8,13 +8,18 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
+use onsale_auth::secret;
 use onsale_tickets::bundle::{OfflineBundle, Passage, Passed};
 use onsale_tickets::{Scanner, Verdict};
 use serde::{Deserialize, Serialize};
 
 use crate::files;
 
-const BUNDLE: &str = "kit.json";
+/// The event's ID as eight bytes, followed by the bundle, which is encrypted under the gate's API key.
+const BUNDLE: &str = "bundle";
+const BUNDLE_CONTEXT: &str = "offline bundle";
+/// The unencrypted bundle of an earlier release. It is replaced at the start, which may be offline.
+const PLAIN_BUNDLE: &str = "kit.json";
 /// The file with the cluster's time minus this computer's, in milliseconds.
 const CLOCK: &str = "clock.json";
 const JOURNAL: &str = "scans.jsonl";
@@ -45,11 +50,42 @@ struct Line {
 }
 
 /// Saves a newly downloaded bundle and the clock offset.
-pub fn store(dir: &Path, bundle: OfflineBundle) -> anyhow::Result<Bundle> {
+pub fn store(dir: &Path, api_key: &str, bundle: OfflineBundle) -> anyhow::Result<Bundle> {
     let shift_ms = bundle.contents.made_at_ms as i64 - files::now_ms() as i64;
-    files::write_json(&dir.join(BUNDLE), &bundle)?;
+    write_bundle(dir, api_key, &bundle)?;
     files::write_json(&dir.join(CLOCK), &shift_ms)?;
     Bundle::new(bundle, shift_ms)
+}
+
+fn write_bundle(dir: &Path, api_key: &str, bundle: &OfflineBundle) -> anyhow::Result<()> {
+    let encrypted = secret::encrypt(api_key.as_bytes(), BUNDLE_CONTEXT, serde_json::to_vec(bundle)?);
+    let encrypted = encrypted.context("cannot encrypt the offline bundle")?;
+    files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.to_be_bytes()[..], &encrypted[..]].concat())
+}
+
+/// Returns the stored bundle, unless there is none or it was saved with another key.
+fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> anyhow::Result<Option<OfflineBundle>> {
+    let (file, plain) = (dir.join(BUNDLE), dir.join(PLAIN_BUNDLE));
+    if plain.exists() {
+        write_bundle(dir, api_key, &files::read_json::<OfflineBundle>(&plain)?)?;
+        std::fs::remove_file(&plain).with_context(|| plain.display().to_string())?;
+    }
+    if !file.exists() {
+        return Ok(None);
+    }
+    let bytes = files::read_bytes(&file, files::SAVED_BYTES_MAX)?;
+    let (stored_id, encrypted) = bytes.split_first_chunk::<8>().context("the offline bundle is corrupt")?;
+    let stored_id = u64::from_be_bytes(*stored_id);
+    ensure!(
+        stored_id == event_id,
+        "{} is the data directory for event {stored_id}. Choose another with --data-dir",
+        dir.display()
+    );
+    let Some(json) = secret::decrypt(api_key.as_bytes(), BUNDLE_CONTEXT, encrypted) else {
+        eprintln!("the offline bundle was saved with another key, so the gate has to download it again");
+        return Ok(None);
+    };
+    serde_json::from_slice(&json).map(Some).context("the offline bundle is corrupt")
 }
 
 impl Bundle {
@@ -73,7 +109,7 @@ fn passage(request: &Redeem, shift_ms: i64) -> Passage {
 const JOURNAL_BYTES_MAX: usize = 1 << 30;
 
 impl State {
-    pub fn open(dir: PathBuf, event_id: u64) -> anyhow::Result<State> {
+    pub fn open(dir: PathBuf, api_key: &str, event_id: u64) -> anyhow::Result<State> {
         std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
         let file = dir.join(JOURNAL);
         let lock = files::lock(&file)?;
@@ -85,14 +121,7 @@ impl State {
         let lines: Result<_, _> = serde_json::Deserializer::from_slice(&text[..intact]).into_iter().collect();
         let lines = lines.with_context(|| file.display().to_string())?;
         let mut state = State { dir, node: None, sent: 0, bundle: None, lines, journal, _lock: lock };
-        if state.dir.join(BUNDLE).exists() {
-            let bundle: OfflineBundle = files::read_json(&state.dir.join(BUNDLE))?;
-            ensure!(
-                bundle.contents.event_id == event_id,
-                "{} is the data directory for event {}. Choose another with --data-dir",
-                state.dir.display(),
-                bundle.contents.event_id
-            );
+        if let Some(bundle) = read_bundle(&state.dir, api_key, event_id)? {
             let shift_ms = files::read_json(&state.dir.join(CLOCK)).unwrap_or(0);
             state.set_bundle(Bundle::new(bundle, shift_ms)?);
         }

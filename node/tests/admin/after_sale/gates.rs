@@ -111,6 +111,9 @@ fn gate_and_box_office_work_offline() {
     // With its node down, the gate admits each of these once: a ticket that was used at the north gate, one that was
     // sold offline, and one that is newer than the gate's data.
     sale.local.kill(2);
+    let stored = std::fs::read(sale.local.directory().join(format!("gate-{}-south/bundle", sale.event))).unwrap();
+    assert!(!String::from_utf8_lossy(&stored).contains("event_id"));
+    assert!(sale.fails(2, "gate EVENT --name south --key other"), "only its own key opens the bundle");
     let output = sale.run(2, "ctl --json leases sell till.json", "");
     let sold: Value = serde_json::from_slice(&output.stdout).unwrap();
     let late = sale.block_on(sale.shop.buy(1)).order_id;

@@ -121,13 +121,15 @@ fn gate_restarts_offline_by_event_name() {
             .unwrap()
     };
     ctl(&node, "events change edge --organiser o1");
-    let online = gate("edge", &connection_flags(&node, "scanner --organiser o1"));
+    let flags = connection_flags(&node, "scanner --organiser o1");
+    let online = gate("edge", &flags);
     assert!(online.status.success(), "{online:?}");
     let state = format!("gate-{}-north", node.event);
     assert!(directory.path().join(state).is_dir());
 
     let dead = TcpListener::bind("127.0.0.1:0").unwrap();
-    let unreachable = format!("--key=k --url=http://{}", dead.local_addr().unwrap());
+    let (key, _) = flags.split_once(' ').unwrap();
+    let unreachable = format!("{key} --url=http://{}", dead.local_addr().unwrap());
     std::thread::spawn(move || dead.incoming().for_each(drop));
     let offline = gate("EDGE", &unreachable);
     assert!(offline.status.success(), "{offline:?}");

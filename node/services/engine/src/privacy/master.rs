@@ -69,7 +69,7 @@ fn sign(key: &[u8; 32], message: &[u8]) -> [u8; 32] {
     std::array::from_fn(|at| tag.as_ref()[at])
 }
 
-pub(super) fn derive(key: &[u8; 32], purpose: &str, salt: &[u8]) -> [u8; 32] {
+fn derive(key: &[u8; 32], purpose: &str, salt: &[u8]) -> [u8; 32] {
     sign(key, &[purpose.as_bytes(), &[0], salt].concat())
 }
 

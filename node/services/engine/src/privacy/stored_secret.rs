@@ -1,13 +1,10 @@
 //! Encrypts a password that the cluster map keeps, with a key derived from the master key and a random salt.
 
 use bytes::Bytes;
-use onsale_auth::secret::random;
+use onsale_auth::secret::{self, SALT_BYTES};
 use onsale_proto::log::v1::ReplaceSecret;
-use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 
-use super::master::{Key, MasterKeys, derive};
-
-const SALT_BYTES: usize = 32;
+use super::master::{Key, MasterKeys};
 
 impl MasterKeys {
     /// Encrypts a secret. It can be decrypted only with the same `context`.
@@ -32,24 +29,12 @@ impl MasterKeys {
 }
 
 impl Key {
-    pub fn encrypt(&self, context: &str, mut bytes: Vec<u8>) -> Option<Vec<u8>> {
-        let salt = random::<SALT_BYTES>().ok()?;
-        let (key, nonce) = self.secret_key(&salt)?;
-        key.seal_in_place_append_tag(nonce, Aad::from(context), &mut bytes).ok()?;
-        Some([&salt[..], &bytes[..]].concat())
+    pub fn encrypt(&self, context: &str, bytes: Vec<u8>) -> Option<Vec<u8>> {
+        secret::encrypt(&self.deriving, context, bytes)
     }
 
     pub fn decrypt(&self, context: &str, encrypted: &[u8]) -> Option<Vec<u8>> {
-        let (salt, bytes) = encrypted.split_first_chunk::<SALT_BYTES>()?;
-        let ((key, nonce), mut bytes) = (self.secret_key(salt)?, bytes.to_vec());
-        let secret = key.open_in_place(nonce, Aad::from(context), &mut bytes).ok()?;
-        Some(secret.to_vec())
-    }
-
-    /// Each key encrypts one message, so its nonce can be fixed.
-    fn secret_key(&self, salt: &[u8]) -> Option<(LessSafeKey, Nonce)> {
-        let key = UnboundKey::new(&AES_256_GCM, &derive(&self.deriving, "stored secret", salt)).ok()?;
-        Some((LessSafeKey::new(key), Nonce::assume_unique_for_key([0; NONCE_LEN])))
+        secret::decrypt(&self.deriving, context, encrypted)
     }
 }
 
