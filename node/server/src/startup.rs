@@ -174,6 +174,7 @@ impl Running {
         let master_file = Arc::clone(&settings.master);
         let notifier = settings.partners.notifier.clone();
         let providers = settings.partners.providers.clone();
+        let apple_expires_s = settings.partners.wallets.signer.as_ref().and_then(|it| it.expires_s());
         let started = restrict_copies();
         let Engine {
             sales,
@@ -253,7 +254,7 @@ impl Running {
             index,
             forecasts,
             components: components.clone(),
-            settings: admin_settings(&config, providers),
+            settings: admin_settings(&config, providers, apple_expires_s),
             leaving: is_stopping,
             logs,
             tracer: tracer.clone(),

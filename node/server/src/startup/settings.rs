@@ -18,7 +18,11 @@ use super::DRAIN_TIMEOUT;
 use crate::config::{Config, Founder};
 use crate::services::Settings;
 
-pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_admin::Settings {
+pub(super) fn admin_settings(
+    config: &Config,
+    providers: Providers,
+    apple_expires_s: Option<i64>,
+) -> onsale_admin::Settings {
     let console_url = onsale_api::team::console_url(&config.http.public_url);
     onsale_admin::Settings {
         operator_key: config.http.operator_key.clone(),
@@ -33,6 +37,7 @@ pub(super) fn admin_settings(config: &Config, providers: Providers) -> onsale_ad
         has_tls: config.tls.is_on(),
         serves_plaintext: !config.tls.is_on() && !config.is_loopback_only(),
         has_shared_host: config.has_shared_host(),
+        apple_expires_s,
         pending_audit_dir: config.node.data_dir.join("pending-audit"),
         retention_every_s: config.privacy.retention_every_s,
         providers,

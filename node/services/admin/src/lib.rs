@@ -105,6 +105,8 @@ pub struct Settings {
     pub serves_plaintext: bool,
     /// Whether the shop and the console have the same public host name.
     pub has_shared_host: bool,
+    /// When `wallet.apple_certificate` expires, in Unix seconds.
+    pub apple_expires_s: Option<i64>,
     pub retention_every_s: u32,
     /// The directory for the audit records of unfinished calls.
     pub pending_audit_dir: std::path::PathBuf,

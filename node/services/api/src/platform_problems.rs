@@ -25,7 +25,7 @@ pub struct PlatformProblem {
     /// payments_unconfirmed, payment_webhooks, refunds_failing, money_unmatched, provider_differences, provider_unread,
     /// email_failing, sign_in_off,
     /// backup_behind, transactions_stuck, recovery_waiting, recovery_decisions, discrepancies,
-    /// rehearsal_failed, event_clock_ahead, disk_low, no_backup,
+    /// rehearsal_failed, event_clock_ahead, certificate_expiring, disk_low, no_backup,
     /// font_missing, plain_backup, no_recovery_file or backup_untested. Later versions may add kinds.
     pub kind: String,
     /// Whether something is failing now. Otherwise the problem is a risk.

@@ -140,6 +140,10 @@ email-problem_certificate_failing-title = An HTTPS certificate cannot be obtaine
 email-problem_certificate_failing-cause = The certificate for { $subjects } could not be issued or renewed. Browsers refuse a site that has no valid certificate.
 email-problem_certificate_failing-remedy = Check that the name points to this server, and that port 80 is open. Then run `onsale setup` on the server, which tries again and shows the reason.
 
+email-problem_certificate_expiring-title = A certificate expires soon
+email-problem_certificate_expiring-cause = On { $nodes }, these certificates expire within two weeks or have expired: { $subjects }. Without its TLS certificates a node is cut off, and without Apple's it signs no passes.
+email-problem_certificate_expiring-remedy = Renew TLS certificates with `onsale certs node`, and copy the files to the node, which reloads them. Renew Apple's in your developer account, and restart the node.
+
 email-problem_shop_cannot_sell-title = The shop cannot sell
 email-problem_shop_cannot_sell-cause = Buyers cannot reserve tickets in the shop on { $nodes }: { $subjects }.
 email-problem_shop_cannot_sell-remedy = Fix any problem with a disk, node, clock or master key first. If you revoked the shop's API key, restart Onsale to replace it. The node's log has the exact error.

@@ -138,6 +138,10 @@ email-problem_certificate_failing-title = 无法获取 HTTPS 证书
 email-problem_certificate_failing-cause = { $subjects } 的证书无法签发或续期。没有有效证书时，浏览器会拒绝打开网站。
 email-problem_certificate_failing-remedy = 请确认域名指向本服务器，且 80 端口已开放。然后在服务器上运行 `onsale setup`，它会重试并显示失败原因。
 
+email-problem_certificate_expiring-title = 证书即将过期
+email-problem_certificate_expiring-cause = { $nodes } 上的以下证书将在两周内过期或已经过期：{ $subjects }。TLS 证书过期后节点将无法连接，Apple 证书过期后将无法签发钱包卡券。
+email-problem_certificate_expiring-remedy = 请用 `onsale certs node` 续期 TLS 证书，并把文件复制到节点，节点会自动重新加载。Apple 证书请在开发者账户中续期，然后重启节点。
+
 email-problem_shop_cannot_sell-title = 商店无法售票
 email-problem_shop_cannot_sell-cause = 购票人无法在{ $nodes } 的商店中订票：{ $subjects }。
 email-problem_shop_cannot_sell-remedy = 请先解决磁盘、节点、时钟或主密钥的问题。如您吊销了商店的 API 密钥，请重启 Onsale 以更换密钥。具体错误见节点日志。

@@ -73,6 +73,7 @@ kinds! {
     DISCREPANCIES "discrepancies" true,
     REHEARSAL_FAILED "rehearsal_failed" true,
     EVENT_CLOCK_AHEAD "event_clock_ahead" false,
+    CERTIFICATE_EXPIRING "certificate_expiring" false,
     FONT_MISSING "font_missing" false,
     DISK_LOW "disk_low" false,
     NO_BACKUP "no_backup" false,

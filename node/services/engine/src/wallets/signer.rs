@@ -65,6 +65,14 @@ impl Signer {
         Signer { method, calls: Semaphore::new(CALLS_MAX), running: Semaphore::new(RUNNING_MAX) }
     }
 
+    /// Returns when the certificate expires, in Unix seconds. A program's certificate is unknown.
+    pub fn expires_s(&self) -> Option<i64> {
+        match &self.method {
+            Method::InProcess(identity) => Some(identity.expires().as_second()),
+            Method::Program(_) => None,
+        }
+    }
+
     /// Returns the detached signature of a manifest. Dropping the future kills the program.
     pub async fn sign(&self, manifest: &[u8]) -> Result<Vec<u8>, SignError> {
         let _call = self.calls.try_acquire().map_err(|_| SignError::Busy)?;

@@ -16,6 +16,8 @@ use crate::Admin;
 const PENDING_S_MAX: f64 = 300.0;
 const BACKUP_LAG_S_MAX: f64 = onsale_backup::service::LAG_S_MAX;
 const DRILL_AGE_S_MAX: f64 = 2.0 * 86_400.0;
+/// Leaves two weeks to renew a certificate, as its alert does.
+const CERTIFICATE_LEFT_S_MIN: f64 = 14.0 * 86_400.0;
 /// A disk is nearly full only below both limits: under 4 GB free on a 40 GB disk, but under 20 GB on a 2 TB disk.
 const FREE_SHARE_MIN: f64 = 0.1;
 const FREE_BYTES_MIN: f64 = 20e9;
@@ -89,12 +91,14 @@ impl Admin {
             Some(family.get_metric().first()?.get_gauge().get_value())
         });
         let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
+        let apple_left_s = self.parts.settings.apple_expires_s.map(|at_s| at_s - (self.now_ms() / 1000) as i64);
         let mail_servers = self.dispatcher().failing_mail_servers();
         for (kind, subjects) in [
             (Kind::NODE_DOWN, self.unreachable_peers()),
             (Kind::CLOCK_PROVISIONAL, Vec::from_iter(self.clock_jump())),
             (Kind::EVENT_CLOCK_AHEAD, self.events_ahead()),
             (Kind::CERTIFICATE_FAILING, self.failing_certificates()),
+            (Kind::CERTIFICATE_EXPIRING, expiring_certificates(metrics, apple_left_s)),
             (Kind::SHOP_CANNOT_SELL, shop_reasons(metrics)),
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
             (Kind::EMAIL_FAILING, mail_servers),
@@ -146,6 +150,17 @@ impl Admin {
 
 fn finding(kind: Kind, subject: String) -> ProblemFinding {
     ProblemFinding { kind: kind.name.into(), subject }
+}
+
+/// Returns the settings that name a certificate which expires soon, or has expired.
+fn expiring_certificates(metrics: &[MetricFamily], apple_left_s: Option<i64>) -> Vec<String> {
+    let families = metrics.iter().filter(|family| family.name() == "onsale_certificate_left_seconds");
+    let own = families.flat_map(MetricFamily::get_metric).map(|metric| {
+        let name = metric.get_label().first().map_or("", |label| label.value());
+        (format!("tls ({name})"), metric.get_gauge().get_value())
+    });
+    let apple = apple_left_s.map(|left_s| ("wallet.apple_certificate".to_owned(), left_s as f64));
+    own.chain(apple).filter(|(_, left_s)| *left_s < CERTIFICATE_LEFT_S_MIN).map(|(name, _)| name).collect()
 }
 
 /// Returns why the shop inside this node cannot sell.
@@ -206,5 +221,16 @@ mod tests {
             });
             assert_eq!(found.contains(&Kind::DISK_LOW), is_low, "{free} of {size}");
         }
+    }
+
+    #[test]
+    fn certificate_is_reported_two_weeks_before_it_expires() {
+        let options = prometheus::Opts::new("onsale_certificate_left_seconds", "Time left.");
+        let (registry, left) = (Registry::new(), prometheus::GaugeVec::new(options, &["certificate"]).unwrap());
+        registry.register(Box::new(left.clone())).unwrap();
+        left.with_label_values(&["peer"]).set(13.0 * 86_400.0);
+        left.with_label_values(&["server"]).set(15.0 * 86_400.0);
+        assert_eq!(expiring_certificates(&registry.gather(), Some(-1)), ["tls (peer)", "wallet.apple_certificate"]);
+        assert!(expiring_certificates(&[], Some(15 * 86_400)).is_empty());
     }
 }
