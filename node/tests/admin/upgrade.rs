@@ -79,6 +79,8 @@ fn report_survives_a_restart_and_lists_a_frozen_sale_as_not_examined() {
     assert_eq!(ctl(&cluster, "upgrade")["migration"]["events"], events);
     let text = stdout_of(&mut as_operator(cluster.local(), 0, "ctl upgrade")).unwrap();
     assert!(text.contains("before-migration") && text.contains("Frozen (event"), "{text}");
+    let lists_copy = || ctl(&cluster, "safety").to_string().contains("migration_copy").then_some(());
+    crate::admin::client::until("the copy is listed as unsafe", lists_copy);
     // What the migration has changed is no longer pending.
     let pending = ctl(&cluster, "upgrade finish --dry-run")["events"].to_string();
     assert!(!pending.contains("BuyersPerPartner"), "{pending}");

@@ -734,6 +734,8 @@ console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, t
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration
 console-detail-unsafe-metrics = anybody who reaches the console's address can read all sales figures at /metrics
 console-detail-unsafe-metrics_fix = require a key. Give Prometheus one first, or its scrape stops
+console-detail-unsafe-copy = the copy from before the migration has personal data that erasure and retention do not reach
+console-detail-unsafe-copy_fix = delete this directory once you no longer want to go back to the earlier release
 console-detail-unsafe-links = an organiser can make a shared mail server send invitations that lead to any site
 console-detail-unsafe-links_fix = email such links only if http.public_url is set. Set it first, or invitations must be passed on by hand
 console-detail-unsafe-host = the shop has the console's host name, so browsers send it the console's cookie

@@ -102,11 +102,16 @@ impl Admin {
         self.parts.cluster.migration_notice()
     }
 
+    /// Returns the path of this node's copy for going back, until an operator deletes it.
+    pub(crate) fn migration_copy(&self) -> Option<String> {
+        let copy = self.migration.get()?.data_dir.join(MIGRATION_COPY);
+        copy.exists().then(|| copy.display().to_string())
+    }
+
     /// Returns the report of this node's migration, which lists only the events that it had replicas of.
     pub fn migration_report(&self) -> Option<MigrationReport> {
         let migration = self.migration.get()?;
-        let copy = migration.data_dir.join(MIGRATION_COPY);
-        let copy = copy.exists().then(|| copy.display().to_string());
+        let copy = self.migration_copy();
         let record = migration.record();
         Some(MigrationReport {
             from_log_level: record.from_level,

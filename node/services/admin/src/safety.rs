@@ -10,9 +10,10 @@ mod events;
 
 use futures::future::BoxFuture;
 use onsale_api::operation::Operator;
-use onsale_api::safety::UnsafeSettings;
+use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 use onsale_auth::role::Right;
 use onsale_cluster::author;
+use onsale_units::message;
 
 use crate::Admin;
 
@@ -28,6 +29,14 @@ impl Admin {
         }
         if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) {
             found.settings.extend(Box::pin(self.unsafe_backup_settings()).await);
+            found.settings.extend(self.migration_copies().into_iter().map(|(node, path)| UnsafeSetting {
+                kind: "migration_copy".to_owned(),
+                event_id: None,
+                subject: format!("node {node}: {path}"),
+                risk: message!("unsafe.copy"),
+                remedy: message!("unsafe.copy_fix"),
+                fix: None,
+            }));
         }
         if caller.role.may(Right::ManageEvents) {
             for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {

@@ -85,6 +85,9 @@ kinds! {
 /// Names the events behind `FONT_MISSING` for their organisers. It is not listed or emailed by itself.
 const EVENT_WITHOUT_FONT: Kind = Kind { name: "event_without_font", is_urgent: false };
 
+/// Names the copies from before a migration for the unsafe settings. It is not listed or emailed either.
+const MIGRATION_COPY: Kind = Kind { name: "migration_copy", is_urgent: false };
+
 pub struct Settings {
     pub registry: Registry,
     pub recipients: Recipients,
@@ -131,6 +134,16 @@ impl Admin {
     pub(crate) fn events_without_font(&self) -> BTreeSet<u64> {
         let found = EVENT_WITHOUT_FONT.find(&self.parts.cluster.problem_reports());
         found.subjects.iter().filter_map(|id| id.parse().ok()).collect()
+    }
+
+    /// Returns each node that still has the copy of its data from before a migration, with the copy's path.
+    pub(crate) fn migration_copies(&self) -> Vec<(u64, String)> {
+        let mut copies = Vec::new();
+        for (node, report) in &self.parts.cluster.problem_reports() {
+            let found = report.findings.iter().filter(|it| it.kind == MIGRATION_COPY.name);
+            copies.extend(found.map(|it| (*node, it.subject.clone())));
+        }
+        copies
     }
 
     fn describe_problem(&self, kind: Kind, found: &Findings, language: &Language) -> PlatformProblem {

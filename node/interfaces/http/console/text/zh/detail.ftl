@@ -650,6 +650,8 @@ console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在�
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。
 console-detail-unsafe-metrics = 任何能访问控制台地址的人都可以通过 /metrics 读取全部销售数据。
 console-detail-unsafe-metrics_fix = 要求提供密钥。请先为 Prometheus 配置密钥，否则抓取会中断。
+console-detail-unsafe-copy = 迁移前的副本含有个人数据，删除请求和保留期限对其不起作用。
+console-detail-unsafe-copy_fix = 确定不再回退到旧版本后，请删除此目录。
 console-detail-unsafe-links = 主办方可以让共用的邮件服务器发送指向任意网站的邀请。
 console-detail-unsafe-links_fix = 仅在设置了 http.public_url 时才发送此类链接。请先完成设置，否则邀请需要手动转交。
 console-detail-unsafe-host = 商店与控制台使用同一主机名，浏览器会把控制台的 Cookie 发送给商店。

@@ -9,7 +9,7 @@ use prometheus::proto::MetricFamily;
 
 use super::money::MoneyProblems;
 use super::test_accounts::barred_events;
-use super::{EVENT_WITHOUT_FONT, Kind, POLL_INTERVAL};
+use super::{EVENT_WITHOUT_FONT, Kind, MIGRATION_COPY, POLL_INTERVAL};
 use crate::Admin;
 
 /// The thresholds of the alerts `TransactionsStuck`, `BackupBehind` and `BackupUndrilled`.
@@ -61,6 +61,7 @@ impl Admin {
             let (is_waiting, has_decisions) = self.recovery_problems();
             findings.extend(is_waiting.then(|| finding(Kind::RECOVERY_WAITING, String::new())));
             findings.extend(has_decisions.then(|| finding(Kind::RECOVERY_DECISIONS, String::new())));
+            findings.extend(self.migration_copy().map(|path| finding(MIGRATION_COPY, path)));
             if !self.has_backup() {
                 findings.push(finding(Kind::NO_BACKUP, String::new()));
             }
