@@ -206,7 +206,8 @@ impl Running {
         tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));
 
         // Start notifications, load shedding and feature flags.
-        let mut dispatcher = Dispatcher::new(&config.notifications, &router, &breakers)?;
+        let mut dispatcher =
+            Dispatcher::new(&config.notifications, Some(data_dir.join("mail-tokens")), &router, &breakers)?;
         dispatcher.own_shop = Some(crate::shop::email_links::own_shop(&config.shop));
         let dispatcher = Arc::new(dispatcher.with_metrics_and_priority(&registry, config.node.background_niceness)?);
         let shedding = shedding::Watch {

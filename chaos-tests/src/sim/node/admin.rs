@@ -17,7 +17,7 @@ const REFUND_UNMATCHED_AFTER: Duration = Duration::from_secs(5);
 pub(super) fn start(engine: &Engine, components: &Components, providers: Providers) -> anyhow::Result<Arc<Admin>> {
     let breakers = Breakers::default();
     let admin = Arc::new(Admin::new(Parts {
-        dispatcher: Arc::new(Dispatcher::new(&Default::default(), &engine.router, &breakers)?),
+        dispatcher: Arc::new(Dispatcher::new(&Default::default(), None, &engine.router, &breakers)?),
         cluster: engine.cluster.clone(),
         router: Arc::clone(&engine.router),
         gateway: engine.gateway.clone(),

@@ -7,6 +7,7 @@ mod oauth;
 mod pace;
 mod pool;
 mod reply;
+mod token_store;
 mod wire;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

@@ -61,7 +61,7 @@ pub const DATA_FILES: &[&str] = &[
     MIGRATION_COPY,
     MIGRATION_RECORD,
     // `https` is not listed, so it stays: certificates belong to the server, whatever data it has. So does
-    // `first-key`, because a restore keeps that key.
+    // `first-key`, because a restore keeps that key, and `mail-tokens`, because a provider does not go back in time.
 ];
 
 /// A directory that is being restored. Dropping it before anything is written leaves it as it was.

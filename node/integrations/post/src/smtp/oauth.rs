@@ -1,5 +1,6 @@
 //! Access tokens for XOAUTH2, from an OAuth 2.0 token endpoint (RFC 6749) or from a file.
 
+use std::path::PathBuf;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::{Duration, Instant};
 
@@ -8,6 +9,7 @@ use serde_json::Value;
 use ureq::Agent;
 
 use super::reply::{Failure, Step};
+use super::token_store::TokenStore;
 use crate::DestinationConfig;
 use crate::guard::Guard;
 use crate::http::{self, Reply};
@@ -28,13 +30,17 @@ pub struct OAuthConfig {
     pub scope: String,
     /// A file in which another program keeps a valid access token. It replaces all other keys.
     pub token_file: String,
+    /// Where the node keeps a renewed refresh token across restarts. It is not a key of the configuration.
+    #[serde(skip)]
+    pub store_dir: Option<PathBuf>,
 }
 
 impl OAuthConfig {
     /// Validates the combination of keys. Each error begins with the name of the offending key.
     pub(crate) fn check(&self) -> Result<(), &'static str> {
         if !self.token_file.is_empty() {
-            let file_only = Self { token_file: self.token_file.clone(), ..Self::default() };
+            let file_only =
+                Self { token_file: self.token_file.clone(), store_dir: self.store_dir.clone(), ..Self::default() };
             if *self != file_only {
                 return Err("oauth.token_file: cannot be combined with other oauth keys");
             }
@@ -53,12 +59,15 @@ pub(crate) struct Tokens {
     config: OAuthConfig,
     /// `None` if the token comes from a file.
     agent: Option<Agent>,
+    store: Option<TokenStore>,
     /// Locked during a request, so that parallel connections share one token.
     grant: Mutex<Grant>,
 }
 
 struct Grant {
     refresh_token: String,
+    /// False while the store has an older refresh token.
+    is_stored: bool,
     /// The access token, and when to replace it.
     access: Option<(String, Instant)>,
 }
@@ -68,7 +77,8 @@ impl Tokens {
     pub fn open(destination: &DestinationConfig, guard: Option<Guard>) -> Result<Option<Self>, String> {
         let agent = guard.map(|guard| http::agent(destination, guard)).transpose()?;
         Ok(destination.oauth.clone().map(|config| Self {
-            grant: Mutex::new(Grant { refresh_token: config.refresh_token.clone(), access: None }),
+            grant: Mutex::new(Grant { refresh_token: config.refresh_token.clone(), access: None, is_stored: true }),
+            store: TokenStore::new(&config),
             config,
             agent,
         }))
@@ -101,6 +111,10 @@ impl Tokens {
         if let Some((token, _)) = grant.access.as_ref().filter(|(_, until)| now < *until) {
             return Ok(token.clone());
         }
+        // An earlier process, or another adapter of the same server, may have renewed it.
+        if let Some(stored) = self.store.as_ref().filter(|_| grant.is_stored).and_then(TokenStore::read) {
+            grant.refresh_token = stored;
+        }
         let grant_type = if grant.refresh_token.is_empty() { "client_credentials" } else { "refresh_token" };
         let form = [
             ("grant_type", grant_type),
@@ -126,6 +140,8 @@ impl Tokens {
         if let Some(rotated) = body["refresh_token"].as_str().and_then(parse_token)
             && !grant.refresh_token.is_empty()
         {
+            // A full disk must not stop email. The next renewal tries again.
+            grant.is_stored = self.store.as_ref().is_some_and(|store| store.write(&rotated).is_some());
             grant.refresh_token = rotated;
         }
         let lifetime = &body["expires_in"];

@@ -376,6 +376,35 @@ fn access_token_is_reused_until_it_expires_or_is_rejected() {
 }
 
 #[test]
+fn renewed_refresh_token_survives_a_restart() {
+    let directory = tempfile::tempdir().unwrap();
+    let (listener, (sender, forms)) = (TcpListener::bind("127.0.0.1:0").unwrap(), mpsc::channel());
+    let mut oauth = OAuthConfig {
+        token_url: format!("http://{}/token", listener.local_addr().unwrap()),
+        client_id: "onsale".into(),
+        store_dir: Some(directory.path().into()),
+        ..Default::default()
+    };
+    // Each new adapter makes its own connection.
+    std::thread::spawn(move || -> io::Result<()> {
+        loop {
+            let (stream, _) = listener.accept()?;
+            sender.send(Request::read(&stream)?.text().to_owned()).map_err(io::Error::other)?;
+            respond_with(&stream, "200 OK", r#"{"access_token": "a", "refresh_token": "renewed"}"#)?;
+        }
+    });
+    let (config, _transcript) = scripted_connections(vec![oauth_script(&SCRIPT[2..]); 3]);
+    for (configured, sent) in [("first", "first"), ("first", "renewed"), ("other", "other")] {
+        oauth.refresh_token = configured.into();
+        open(with_oauth(config.clone(), oauth.clone())).deliver(&message()).unwrap();
+        assert!(forms.recv().unwrap().contains(&format!("refresh_token={sent}&")));
+    }
+    for file in std::fs::read_dir(directory.path()).unwrap() {
+        assert!(!String::from_utf8_lossy(&std::fs::read(file.unwrap().path()).unwrap()).contains("renewed"));
+    }
+}
+
+#[test]
 fn rejected_client_credentials_postpone_the_message() {
     let (oauth, forms) = token_endpoint(&[r#"{"error": "invalid_client"}"#]);
     let (config, _transcript) = scripted(oauth_script(&[]));

@@ -69,6 +69,8 @@ pub struct Dispatcher {
     defaults: Vec<DestinationConfig>,
     allow_private: Vec<String>,
     stored_servers: mail_servers::ServerCache,
+    /// Where mail servers' renewed refresh tokens are kept.
+    token_dir: Option<std::path::PathBuf>,
     names: SeatNames,
     resources: Arc<Resources>,
     /// Each email holds a reference until it is rendered.
@@ -104,11 +106,16 @@ fn partner_of(map: &Map, config: &DestinationConfig) -> anyhow::Result<Option<Pa
 impl Dispatcher {
     pub fn new(
         config: &onsale_post::Config,
+        token_dir: Option<std::path::PathBuf>,
         router: &Arc<ClusterRouter>,
         breakers: &Breakers,
     ) -> anyhow::Result<Dispatcher> {
         let metrics = DeliveryMetrics::new()?;
-        let opened = config.open().map_err(|reason| anyhow!(reason))?;
+        let mut with_store = config.clone();
+        for oauth in with_store.destinations.iter_mut().filter_map(|it| it.oauth.as_mut()) {
+            oauth.store_dir.clone_from(&token_dir);
+        }
+        let opened = with_store.open().map_err(|reason| anyhow!(reason))?;
         let destinations = opened.into_iter().map(|opened| {
             let name = opened.0.name.clone();
             let breaker = breakers.get_or_create(Kind::Post, &name);
@@ -125,6 +132,7 @@ impl Dispatcher {
             defaults,
             allow_private: config.allow_private.clone(),
             stored_servers: Default::default(),
+            token_dir,
             names: SeatNames::default(),
             resources: Arc::new(Resources::new(config)?),
             sign_ins: Default::default(),

@@ -168,6 +168,7 @@ impl Dispatcher {
             client_secret: client_secret.into(),
             refresh_token: refresh_token.into(),
             token_file: String::new(),
+            store_dir: self.token_dir.clone(),
         });
         settings.open(STORED_SERVER, &self.allow_private, oauth)
     }
