@@ -19,8 +19,8 @@ const VERSION: &str = "1";
 const KNOWN_TOKENS_MAX: usize = 8;
 
 pub struct Keys {
-    hashing: hmac::Key,
-    /// One for each secret. The first one seals.
+    /// One of each for each secret. The first ones hash and seal.
+    hashing: Vec<hmac::Key>,
     ciphers: Vec<LessSafeKey>,
 }
 
@@ -33,14 +33,21 @@ impl Keys {
             let key = UnboundKey::new(&AES_256_GCM, derive(secret, "shop tokens").as_ref());
             LessSafeKey::new(key.expect("a SHA-256 hash is as long as the key"))
         });
-        Some(Keys {
-            hashing: hmac::Key::new(hmac::HMAC_SHA256, derive(secrets.first()?, "shop hashes").as_ref()),
-            ciphers: ciphers.collect(),
-        })
+        let hashing = secrets.iter().map(|it| hmac::Key::new(hmac::HMAC_SHA256, derive(it, "shop hashes").as_ref()));
+        (!secrets.is_empty()).then(|| Keys { hashing: hashing.collect(), ciphers: ciphers.collect() })
     }
 
     pub fn hash(&self, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
-        let mut hash = hmac::Context::with_key(&self.hashing);
+        Keys::hash_with(&self.hashing[0], purpose, parts)
+    }
+
+    /// Hashes with each secret, so that a value from before a rotation is recognised. The first result is `hash`.
+    pub(crate) fn hashes(&self, purpose: &str, parts: &[&[u8]]) -> Vec<[u8; 32]> {
+        self.hashing.iter().map(|key| Keys::hash_with(key, purpose, parts)).collect()
+    }
+
+    fn hash_with(key: &hmac::Key, purpose: &str, parts: &[&[u8]]) -> [u8; 32] {
+        let mut hash = hmac::Context::with_key(key);
         for part in [purpose.as_bytes()].iter().chain(parts) {
             hash.update(&(part.len() as u64).to_be_bytes());
             hash.update(part);
@@ -220,5 +227,11 @@ mod tests {
             assert!(keys.open("order", &altered, 0).is_err());
             assert!(keys.open("order", &token[..at], 0).is_err());
         }
+    }
+
+    #[test]
+    fn hash_is_recognised_while_its_secret_is_listed() {
+        let [old, new] = [1, 2].map(|secret| keys(&[secret]).hash("visitor", &[b"a"]));
+        assert_eq!(keys(&[2, 1]).hashes("visitor", &[b"a"]), [new, old]);
     }
 }

@@ -32,11 +32,9 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
         return cx.redirect(format!("/e/{event_id}"));
     };
     let is_high_demand = overview.room.high_demand;
-    let account = account_key(&cx, &overview);
     // People who share a computer each have their own place.
-    let is_own = |key: [u8; 16]| account.is_none_or(|it| it == key) || key == join::anonymous_key(&cx, event_id);
-    let existing =
-        Entry::from_cookie(&cx, event_id).filter(|it| (it.is_binding || !is_high_demand) && is_own(it.visitor));
+    let is_own = |it: &Entry| suits_account(&cx, &overview, it) || join::is_anonymous(&cx, it);
+    let existing = Entry::from_cookie(&cx, event_id).filter(|it| (it.is_binding || !is_high_demand) && is_own(it));
     match existing {
         Some(entry) if !cx.has("place") => cx.redirect(entry.exact_status_path(&cx)),
         _ if (is_high_demand || cx.has(SIGN_IN)) && sign_in::email(&cx).is_none() => to_sign_in(&cx, event_id),
@@ -44,16 +42,16 @@ pub(crate) async fn private_page(cx: Context) -> Reply {
     }
 }
 
-/// Returns the key of the signed-in person, if the room gives each person one place.
-fn account_key(cx: &Context, overview: &Overview) -> Option<[u8; 16]> {
-    join::account_key(cx, overview.event().event_id).filter(|_| overview.prefers_sign_in())
+/// Returns false if the room gives each person one place, and this one is not the signed-in person's.
+fn suits_account(cx: &Context, overview: &Overview, entry: &Entry) -> bool {
+    let keys = join::account_keys(cx, entry.event_id);
+    !overview.prefers_sign_in() || keys.is_empty() || keys.contains(&entry.visitor)
 }
 
 /// Returns the place in the slow lane that this browser took without a sign-in.
 fn slow_place(cx: &Context, overview: &Overview) -> Option<Entry> {
     let event_id = overview.event().event_id;
-    Entry::from_cookie(cx, event_id)
-        .filter(|it| overview.room.slow_lane == Some(it.lane) && it.visitor == join::anonymous_key(cx, event_id))
+    Entry::from_cookie(cx, event_id).filter(|it| overview.room.slow_lane == Some(it.lane) && join::is_anonymous(cx, it))
 }
 
 fn promo_code(cx: &Context) -> &str {
@@ -76,13 +74,15 @@ pub async fn submit(cx: Context) -> Reply {
     let Some(overview) = Overview::load(&cx, event_id).await? else {
         return cx.redirect(format!("/e/{event_id}"));
     };
+    let is_by_account = overview.room.high_demand || overview.prefers_sign_in();
+    let account = if is_by_account { Box::pin(join::account_key(&cx, event_id)).await? } else { None };
     let parsed = if overview.room.high_demand {
-        let Some((visitor, email)) = join::account_key(&cx, event_id).zip(sign_in::email(&cx)) else {
+        let Some((visitor, email)) = account.zip(sign_in::email(&cx)) else {
             return to_sign_in(&cx, event_id);
         };
         read_named(&cx, &overview, visitor).map(|entry| (entry, email))
     } else {
-        read_unnamed(&cx, &overview)
+        read_unnamed(&cx, &overview, account)
     };
     let error = match parsed {
         Err(error) => error,
@@ -131,17 +131,15 @@ fn read_named(cx: &Context, overview: &Overview, visitor: [u8; 16]) -> Result<En
 }
 
 /// Returns the entry, and the address for the email at the visitor's turn.
-fn read_unnamed(cx: &Context, overview: &Overview) -> Result<(Entry, String), Error> {
+fn read_unnamed(cx: &Context, overview: &Overview, account: Option<[u8; 16]>) -> Result<(Entry, String), Error> {
     let event_id = overview.event().event_id;
-    let (account, anonymous) = (account_key(cx, overview), join::anonymous_key(cx, event_id));
     // A place from before the room became fair is as good as an account's.
     let is_kept = |it: &Entry| {
-        account.is_none_or(|key| key == it.visitor)
-            || it.visitor == anonymous && overview.room.slow_lane != Some(it.lane)
+        suits_account(cx, overview, it) || join::is_anonymous(cx, it) && overview.room.slow_lane != Some(it.lane)
     };
     let existing = Entry::from_request(cx, event_id).filter(is_kept).unwrap_or_else(|| Entry {
         event_id,
-        visitor: account.unwrap_or(anonymous),
+        visitor: account.unwrap_or_else(|| join::anonymous_key(cx, event_id)),
         ..Entry::default()
     });
     let party = join::read_party_size(cx, overview.party_max())?;

@@ -21,14 +21,38 @@ pub(crate) fn anonymous_key(cx: &Context, event_id: u64) -> [u8; 16] {
     pseudonym(cx, "queue visitor", event_id, &cx.buyer())
 }
 
-/// Returns the key of the signed-in person. All spellings of one inbox count as the same visitor.
-pub(crate) fn account_key(cx: &Context, event_id: u64) -> Option<[u8; 16]> {
-    let mailbox = sign_in::mailbox_key(&sign_in::email(cx)?);
-    Some(pseudonym(cx, "queue account", event_id, mailbox.as_bytes()))
+/// Returns a source's pseudonym under each of the shop's secrets, so that a rotation takes nobody's place.
+fn pseudonyms(cx: &Context, purpose: &str, event_id: u64, source: &[u8]) -> Vec<[u8; 16]> {
+    let hashes = cx.keys().hashes(purpose, &[&event_id.to_be_bytes(), source]);
+    hashes.iter().filter_map(|hash| hash.first_chunk().copied()).collect()
+}
+
+/// Returns whether this browser took a place without a sign-in.
+pub(crate) fn is_anonymous(cx: &Context, entry: &Entry) -> bool {
+    pseudonyms(cx, "queue visitor", entry.event_id, &cx.buyer()).contains(&entry.visitor)
+}
+
+/// Returns the keys of the signed-in person, if any. All spellings of one inbox count as the same visitor.
+pub(crate) fn account_keys(cx: &Context, event_id: u64) -> Vec<[u8; 16]> {
+    let keys = |email: String| pseudonyms(cx, "queue account", event_id, sign_in::mailbox_key(&email).as_bytes());
+    sign_in::email(cx).map(keys).unwrap_or_default()
+}
+
+/// Returns the key with which the signed-in person joins: one that already has a place, or else the present one.
+pub(crate) async fn account_key(cx: &Context, event_id: u64) -> Result<Option<[u8; 16]>, Error> {
+    let keys = account_keys(cx, event_id);
+    for key in keys.iter().skip(1) {
+        let place = batch::status(cx, event_id, Bytes::copy_from_slice(key)).await?;
+        if !matches!(place.phase(), VisitorPhase::Unspecified | VisitorPhase::Unknown) {
+            return Ok(Some(*key));
+        }
+    }
+    Ok(keys.first().copied())
 }
 
 fn request(cx: &Context, overview: &Overview, entry: &Entry, email: &str) -> api::JoinRequest {
-    let screening = Screening::of(overview.prefers_sign_in(), account_key(cx, entry.event_id) == Some(entry.visitor));
+    let screening =
+        Screening::of(overview.prefers_sign_in(), account_keys(cx, entry.event_id).contains(&entry.visitor));
     let hash =
         |purpose: &str, source: [u8; 16]| Bytes::copy_from_slice(&pseudonym(cx, purpose, entry.event_id, &source));
     api::JoinRequest {
