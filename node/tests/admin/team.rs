@@ -274,3 +274,16 @@ fn shared_mail_server_sends_no_link_to_a_site_that_an_organiser_chose() {
     node.post("/v1/team", &staff.to_string());
     assert_eq!(invite(&node, &owner, "b@opera.example", &["scanner"]).json()["emailed"], true);
 }
+
+#[test]
+#[ignore = "slow: makes over 10,000 calls"]
+fn looping_key_is_slowed_down_alone() {
+    let mut node = TestNode::start();
+    let [(_, looping), (_, other)] = [(); 2].map(|()| node.add_key(json!({ "role": "organiser", "organiser": OPERA })));
+    let path = format!("/v1/events/{}/orders/1/cancel", node.add_event(OPERA));
+    let is_busy = |key: &str| node.call_as(key, "POST", &path, "{").status == 429;
+    let admitted = (0..20_000).position(|_| is_busy(&looping));
+    assert!(admitted.is_some_and(|count| count >= 10_000), "{admitted:?}");
+    assert!(!is_busy(&other));
+    assert_eq!(node.call_as(&looping, "GET", "/v1/team", "").status, 200);
+}

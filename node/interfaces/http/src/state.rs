@@ -4,6 +4,7 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
 use onsale_admin::Admin;
 use onsale_admin::box_office::door_list::DoorLists;
+use onsale_auth::RateLimit;
 use onsale_auth::shares::TenantSemaphore;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::forward::HttpForwarder;
@@ -22,6 +23,9 @@ const FEEDS_MAX: usize = 256;
 /// The maximum number of concurrent reports and exports on one node.
 const REPORTS_MAX: usize = 12;
 
+/// The recorded calls that one key of an organiser can make in an hour on one node.
+const RECORDED_CALLS_PER_HOUR: u32 = 10_000;
+
 pub struct AppState {
     pub(crate) admin: Arc<Admin>,
     pub(crate) runtime: Handle,
@@ -37,6 +41,8 @@ pub struct AppState {
     /// Becomes true when the node shuts down, which ends the feeds.
     pub(crate) stopping: watch::Receiver<bool>,
     pub(crate) door_lists: Arc<DoorLists>,
+    /// By key ID. Audit records are kept for ever, so a script in a loop must not add them at full speed.
+    pub(crate) recorded_calls: RateLimit<String>,
     texts: OnceLock<Texts>,
     rng: Mutex<StdRng>,
 }
@@ -65,6 +71,7 @@ impl AppState {
             stopping,
             tracer,
             door_lists: Arc::default(),
+            recorded_calls: RateLimit::per_hour(RECORDED_CALLS_PER_HOUR),
             texts: OnceLock::new(),
             rng: Mutex::new(StdRng::seed_from_u64(seed)),
         })

@@ -154,6 +154,12 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
         ..Byline::default()
     });
     let recording = Recording::of(request.method().as_str(), &path, policy);
+    if recording != Recording::Quiet && caller.organiser.is_some() {
+        call.app.recorded_calls.check(caller.key_id.clone(), 1).map_err(|limit| {
+            let detail = "this key has made too many calls that the audit log records. Slow down, and try again";
+            Problem::new(Reason::Busy, detail).retry_after_ms(limit.retry_after.as_millis() as u32)
+        })?;
+    }
     request.extensions_mut().insert((author, recording));
     Ok(())
 }
