@@ -26,9 +26,12 @@ pub enum Series {
         performance: String,
         #[command(flatten)]
         rule: Box<Repetition>,
-        /// Give the new dates the details of the series, even where the copied event overrides them.
-        #[arg(long)]
+        /// Give the new dates the details of the series. This is the default.
+        #[arg(long, conflicts_with = "copy_overrides")]
         inherit: bool,
+        /// Give the new dates the name, place and listing with which the copied event overrides its series.
+        #[arg(long)]
+        copy_overrides: bool,
     },
     /// Set prices, policy or state for all or some performances. Safe to repeat.
     Set(Box<SetSeries>),
@@ -113,8 +116,8 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             let catalogue = Catalogue::read_if(client, !json);
             Output::new(&series, tables::events(&list, &catalogue))
         }
-        Series::Create { performance, rule, inherit } => {
-            let path = path(&performance)? + if inherit { "?inherit=true" } else { "" };
+        Series::Create { performance, rule, inherit, copy_overrides } => {
+            let path = path(&performance)? + if copy_overrides && !inherit { "?inherit=false" } else { "" };
             if rule.dry_run {
                 return Ok(show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run"));
             }

@@ -188,7 +188,7 @@ fn dates_inherit_details_unless_they_override_them() {
     };
     let add = |id, count: u32| {
         let rule = json!({ "every": "day", "count": count });
-        let result = call("POST", id, "/series?inherit=true", rule);
+        let result = call("POST", id, "/series", rule);
         result["performances"][1]["event_id"].as_u64().unwrap()
     };
     let describe = |change| assert_eq!(call("PATCH", first, "/series/details", change)["complete"], true);

@@ -64,9 +64,8 @@ pub fn routes(routes: &mut RouteTable) {
 #[derive(Deserialize, JsonSchema)]
 struct AddDatesQuery {
     /// Gives the new dates the details of the series, even where the copied event overrides them. A date in another
-    /// hall passes on its venue together with its plan.
-    #[serde(default)]
-    inherit: bool,
+    /// hall passes on its venue together with its plan. Defaults to true.
+    inherit: Option<bool>,
 }
 
 async fn show(call: Call) -> Response {
@@ -77,7 +76,7 @@ async fn show(call: Call) -> Response {
 async fn create(call: Call) -> Response {
     let (job, rule) = (Job::new(&call)?, call.json()?);
     let AddDatesQuery { inherit } = call.query()?;
-    call.reply(|_| job.add_dates(rule, inherit)).await
+    call.reply(|_| job.add_dates(rule, inherit.unwrap_or(true))).await
 }
 
 async fn copy_event(call: Call) -> Response {

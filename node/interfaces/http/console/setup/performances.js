@@ -83,7 +83,7 @@ async function repeatUntilComplete(request) {
  * @param {string[]} dates
  */
 export const addDates = (original, dates, fixed_sale_dates = false) =>
-  repeatUntilComplete(() => send("POST", `${pathOf(original)}/series?inherit=true`, { dates, fixed_sale_dates }));
+  repeatUntilComplete(() => send("POST", `${pathOf(original)}/series`, { dates, fixed_sale_dates }));
 
 /**
  * Changes the details of an event's series, and returns the notes. Under the same key, a repetition only waits.
