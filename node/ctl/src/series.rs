@@ -92,8 +92,29 @@ pub struct SetSeries {
     /// Hide the performances from partners' searches.
     #[arg(long)]
     unpublish: bool,
+    /// Change all performances. Prices, a policy and closing need this or a filter.
+    #[arg(long, conflicts_with_all = ["events", "from", "until", "weekdays", "times"])]
+    all: bool,
     #[command(flatten)]
     only: PerformanceFilter,
+}
+
+impl SetSeries {
+    /// Naming a performance looks like selecting it, so a change that is hard to undo must say which it means.
+    fn check_selection(&self) -> anyhow::Result<()> {
+        let PerformanceFilter { events, from, until, weekdays, times } = &self.only;
+        let has_filter =
+            events.is_some() || from.is_some() || until.is_some() || !weekdays.is_empty() || !times.is_empty();
+        let is_drastic =
+            self.prices.is_some() || self.policy.is_some() || matches!(self.state, Some(SeriesState::Closed));
+        if is_drastic && !has_filter && !self.all {
+            bail!(
+                "this would change every performance of the series, not only the one that you name. Add --all, or \
+                 select some with --events, --from, --until, --on or --at"
+            );
+        }
+        Ok(())
+    }
 }
 
 pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> {
@@ -124,6 +145,7 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             send_until_done(|| client.post(&path, &rule), json)
         }
         Series::Set(set) => {
+            set.check_selection()?;
             let read_prices = |file: &PathBuf| files::read_text(file, 2 * onsale_prices::BYTES_MAX);
             let change = ChangeSeries {
                 prices: set.prices.as_ref().map(read_prices).transpose()?,
@@ -240,4 +262,21 @@ fn list(client: &Client) -> anyhow::Result<Output> {
         rows.push(json!({ "series_id": series_id, "events": events }));
     }
     Output::new(&json!({ "series": rows }), table.trim_fmt())
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn prices_and_closing_need_a_selection() {
+        let is_accepted = |options: &str| {
+            let command = <SetSeries as clap::Args>::augment_args(clap::Command::new("set"));
+            let matches = command.get_matches_from(["set", "Hamlet"].into_iter().chain(options.split(' ')));
+            <SetSeries as clap::FromArgMatches>::from_arg_matches(&matches).unwrap().check_selection().is_ok()
+        };
+        assert!(!is_accepted("--prices a.toml") && !is_accepted("--state closed"));
+        assert!(is_accepted("--prices a.toml --all") && is_accepted("--policy a.toml --on sat"));
+        assert!(is_accepted("--state open"));
+    }
 }
