@@ -252,6 +252,15 @@ fn execute(
         Step::MoveQueue(times) => {
             client.put::<serde_json::Value>(&format!("{path}/queue/times"), &times)?;
         }
+        Step::Admission(mut settings) => {
+            // Somebody may have paused the room while this command waited for a confirmation.
+            let current: onsale_api::responses::Queue = client.get(&format!("{path}/queue"))?;
+            (settings.paused, settings.closed) = (current.paused, current.closed);
+            client.put::<Applied>(&format!("{path}/queue"), &settings)?;
+        }
+        Step::Fair(fair) => {
+            client.put::<Applied>(&format!("{path}/queue/options"), &json!({ "fair": fair }))?;
+        }
         Step::HighDemand => {
             let body = json!({ "high_demand": true });
             client.put::<Applied>(&format!("{path}/queue/options"), &body)?;

@@ -91,6 +91,17 @@ fn file_creates_and_updates_an_event() {
     let no_op = String::from_utf8(node.run_ctl(&apply).stdout).unwrap();
     assert!(no_op.contains("Nothing was changed: the file has no"), "{no_op}");
 
+    // The waiting room takes new limits and keeps omitted ones, but its passes are fixed.
+    edit(&file, "[queue]", "[queue]\nper_minute = 30\nfair = false");
+    node.ctl(&apply).unwrap();
+    edit(&file, "per_minute = 30", "pass_ttl_s = 60");
+    let error = node.ctl(&apply).unwrap_err();
+    assert!(error.contains("pass_ttl_s: cannot be changed"), "{error}");
+    edit(&file, "pass_ttl_s = 60", "");
+    node.ctl(&apply).unwrap();
+    let queue = node.ctl(&["queue", "show", &event]).unwrap();
+    assert!(queue["per_minute"] == 30 && queue["fair"] == false, "{queue}");
+
     // A new start could mean a rescheduled event or an additional one, so the file must say which.
     edit(&file, "02-01T19:30", "02-02T19:30");
     let error = node.ctl(&apply).unwrap_err();

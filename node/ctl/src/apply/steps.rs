@@ -9,7 +9,7 @@ use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::bail;
 use onsale_api::listing::Listing;
-use onsale_api::requests::{ChangeEvent, EnableQueue, MoveQueue, Rules};
+use onsale_api::requests::{ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
 use onsale_api::{local_time, price_list, timestamp};
 use onsale_prices::PriceList;
@@ -51,6 +51,8 @@ pub enum Step {
     Season(String),
     EnableQueue(EnableQueue),
     MoveQueue(MoveQueue),
+    Admission(QueueSettings),
+    Fair(bool),
     HighDemand,
     Open,
 }
@@ -109,6 +111,10 @@ impl fmt::Display for Step {
                 let (lobby, opens) = (&times.lobby_at, &times.opens_at);
                 let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
                 write!(f, "move the waiting room to {lobby}, and the sale to {opens}")
+            }
+            Step::Admission(_) => write!(f, "set the waiting room's admission limits and lane weights"),
+            Step::Fair(is_fair) => {
+                write!(f, "switch the waiting room's fairness {}", if *is_fair { "on" } else { "off" })
             }
             Step::HighDemand => write!(f, "switch high demand on"),
             Step::Season(name) => write!(f, "add it to the season {name:?}"),
@@ -259,7 +265,10 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         let current: Option<Queue> = client.get_optional("NO_ROOM", &path)?;
         match current {
             Some(current) => {
+                check_fixed_settings(queue, &current).map_err(|error| desired.source.locate(error))?;
                 steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
+                steps.extend(changed_admission(queue, &current).map(Step::Admission));
+                steps.extend(queue.fair.filter(|fair| *fair != current.fair).map(Step::Fair));
                 steps.extend((queue.high_demand && !current.high_demand).then_some(Step::HighDemand));
                 plan.skipped.extend(queue_mismatches(queue, &current));
             }
@@ -371,31 +380,60 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     changes
 }
 
-/// Describes the waiting room's settings that differ from the file, but that this command does not change.
+/// Fails if the file gives a waiting room another value for something that is fixed once it is enabled.
+fn check_fixed_settings(desired: &EnableQueue, current: &Queue) -> anyhow::Result<()> {
+    let members = |lane: &QueueLane| (lane.channel, lane.class);
+    let same_lanes = desired.lanes.iter().map(members).eq(current.lanes.iter().map(|lane| members(&lane.rules)));
+    // A default value may stand for an omitted key. High demand overrides the tickets per pass and the lanes.
+    for (key, is_same) in [
+        ("pass_ttl_s", [current.pass_life_s, EnableQueue::default_pass_ttl_s()].contains(&desired.pass_ttl_s)),
+        ("beacon", !desired.beacon || current.beacon),
+        ("lanes", current.high_demand || desired.lanes.is_empty() || same_lanes),
+    ] {
+        if !is_same {
+            bail!("{key}: cannot be changed once the waiting room is enabled. Restore its value, or remove the key");
+        }
+    }
+    Ok(())
+}
+
+/// Returns the waiting room's admission limits and lane weights with the file's values, if that changes any.
+fn changed_admission(desired: &EnableQueue, current: &Queue) -> Option<QueueSettings> {
+    let weights = Vec::from_iter(desired.lanes.iter().map(|lane| lane.weight));
+    let keeps_weights = current.high_demand || weights.iter().eq(current.lanes.iter().map(|lane| &lane.rules.weight));
+    let before = QueueSettings {
+        paused: current.paused,
+        closed: current.closed,
+        per_minute: current.per_minute,
+        max_active: current.at_the_desk_max,
+        hold_ms: current.hold_ms,
+        weights: Vec::new(),
+    };
+    let after = QueueSettings {
+        per_minute: desired.per_minute.or(before.per_minute),
+        max_active: desired.max_active.or(before.max_active),
+        hold_ms: if desired.hold_ms == EnableQueue::default_hold_ms() { before.hold_ms } else { desired.hold_ms },
+        weights: if keeps_weights { Vec::new() } else { weights },
+        ..before
+    };
+    (after != before).then_some(after)
+}
+
+/// Describes the remaining differences, in which the file has a default or the waiting room has adapted itself.
 fn queue_mismatches(desired: &EnableQueue, current: &Queue) -> Vec<String> {
-    let lanes: Vec<_> = current.lanes.iter().map(|lane| lane.rules).collect();
-    // `max_active` limits the admitted visitors with an unused pass, and `hold_ms` is the target latency of holds.
-    let same_limits = desired.per_minute == current.per_minute
-        && desired.max_active == current.at_the_desk_max
-        && desired.hold_ms == current.hold_ms;
-    let same_passes = (desired.pass_ttl_s, desired.beacon) == (current.pass_life_s, current.beacon)
-        // High demand overrides the tickets per pass and the lanes, so they are compared only without it.
-        && (current.high_demand
-            || desired.pass_tickets.is_none_or(|tickets| tickets == current.pass_tickets) && (desired.lanes.is_empty() || desired.lanes == lanes));
     let checks = [
         (
             desired.high_demand || !current.high_demand,
             "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
         ),
         (
-            desired.fair.is_none_or(|fair| fair == current.fair),
-            "the waiting room's fairness. Change it with `onsale ctl queue fair`",
+            desired.hold_ms != EnableQueue::default_hold_ms() || desired.hold_ms == current.hold_ms,
+            "the waiting room's hold_ms. Reset it with `onsale ctl queue set`",
         ),
-        (same_limits, "the waiting room's admission limits. Change them with `onsale ctl queue set`"),
         (
-            same_passes,
-            "the waiting room's passes, lanes and beacon, which can only be set when it is \
-             enabled",
+            (desired.pass_ttl_s, desired.beacon) == (current.pass_life_s, current.beacon)
+                && (current.high_demand || desired.pass_tickets.is_none_or(|tickets| tickets == current.pass_tickets)),
+            "the waiting room's passes and beacon, which can only be set when it is enabled",
         ),
     ];
     let checks = checks.into_iter().filter(|(is_same, _)| !is_same);
