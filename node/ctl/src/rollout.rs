@@ -34,7 +34,7 @@ pub struct Rollout {
     /// host.
     #[arg(long, value_name = "COMMAND")]
     run: String,
-    /// Version that each node must run after its restart. Nodes that already run it are skipped.
+    /// Version that each node must run after its restart. Nodes that already run it are skipped. Fails if all do.
     #[arg(long, value_name = "VERSION")]
     to: Option<Version>,
     /// Restart only these nodes, such as 2,3.
@@ -91,6 +91,12 @@ pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
         // An earlier rollout may have stopped at its last node.
         let result = runner.watch();
         result.context("no node needs a restart, but the cluster is unhealthy")?;
+        if let Some(to) = &runner.args.to {
+            bail!(
+                "no node was restarted, because each already runs {to}. The cluster is healthy. To install another \
+                 build with the same version, omit --to"
+            );
+        }
     }
     let text = format!("nodes restarted: {}", join_ids(&restarted));
     let output = Output::new(&serde_json::json!({ "restarted": restarted }), text)?;

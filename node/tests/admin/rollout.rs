@@ -177,8 +177,8 @@ fn rollout_stops_at_a_node_that_stays_down_and_resumes_there() {
     let current = Some(Path::new(ONSALE));
     let mut cluster = Deployment::start(Path::new(ONSALE));
     let shop = Shop::open(&cluster.local);
-    let output = cluster.roll_out(current, &["--to", VERSION]).unwrap();
-    assert_eq!(output.trim(), "nodes restarted: none\nNothing was changed: no node needed a restart.");
+    let skipped = cluster.roll_out(current, &["--to", VERSION]).unwrap_err();
+    assert!(skipped.contains("no node was restarted"), "{skipped}");
     let refused = cluster.roll_out(current, &["--to", "0.1.0"]).unwrap_err();
     assert!(refused.contains("cannot read the cluster's log"), "{refused}");
 
