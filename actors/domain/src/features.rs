@@ -179,7 +179,7 @@ features! {
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
     5 ProvisionalDates "While the clock awaits confirmation, orders, invoices and books are dated by the system clock.";
     5 ExpiringTexts "Notes, references, receipts and the names of groups are erased when the retention of contacts ends.";
-    5 FormerMembers "The retention of a member's data counts from the end of their own card, not of the plan's last.";
+    5 RetentionByOrder "The retention of personal data counts from each order's own time slot or membership card.";
     5 AwaitedMailServer "The first mail server joins the destinations that a policy listed while there was none.";
     5 VerifiedSignOn "A new single sign-on provider must say that it has verified a member's address.";
     5 TransfersOutlastDowntime "A bank transfer whose grace period ends while the server is down keeps its seats for a day.";

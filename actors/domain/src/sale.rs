@@ -27,6 +27,7 @@ pub mod partner_money;
 mod payments;
 mod postings;
 mod prices;
+pub mod retention;
 mod returns;
 mod revenue;
 mod schedule;

@@ -8,7 +8,7 @@ use crate::vault::ENVELOPES_PER_COMMAND_MAX;
 
 impl Sale {
     pub(super) fn expire_envelopes(&mut self, starts_at_ms: u64) -> SeatsResult {
-        let overdue = self.overdue_envelopes(starts_at_ms, self.now_ms);
+        let overdue = self.retention(starts_at_ms).overdue(self.now_ms);
         let overdue: Vec<u32> = overdue.take(ENVELOPES_PER_COMMAND_MAX).collect();
 
         self.changing = true;

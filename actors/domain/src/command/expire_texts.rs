@@ -10,8 +10,10 @@ use super::service::{SeatsResult, no_seats};
 use crate::after_sale::{AfterSaleRecord, GroupMembership, GroupStage};
 use crate::ids::OrderId;
 use crate::organiser::invoices::KEEP_YEARS;
+use crate::rejection::Phase;
 use crate::sale::Sale;
-use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, Purpose};
+use crate::sale::retention::Retention;
+use crate::vault::{ENVELOPES_PER_COMMAND_MAX, Purpose};
 
 /// Covers the rest of the session's year, and the years that follow it.
 const TILL_NOTES_KEEP_MS: u64 = (KEEP_YEARS as u64 + 1) * 366 * 86_400_000;
@@ -80,20 +82,22 @@ impl Sale {
 
     /// Returns the terms of all of an event's texts.
     pub fn text_terms(&self) -> impl Iterator<Item = TextTerm> {
-        self.texts().map(|(_, term)| term)
+        self.texts(self.retention(0), u64::MAX).map(|(_, term)| term)
     }
 
     fn overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> impl Iterator<Item = Owner> {
-        let ends_ms = self.last_date_ms(starts_at_ms);
+        let retention = self.retention(starts_at_ms);
+        let ends_ms = retention.earliest_ms;
         // The leader asks every minute, so the orders are read only if one of them can be due.
         let first_ms = self.nth_order(0).and_then(|it| self.orders.get(it)).map_or(0, |it| it.placed_at_ms);
         let keep_ms = if self.vault.header().erased > 0 { 0 } else { self.texts_keep_ms() };
         let may_be_due = TextTerm { at_ms: if ends_ms == 0 { first_ms } else { 0 }, keep_ms }.is_due(ends_ms, now_ms);
-        let texts = may_be_due.then(|| self.texts()).into_iter().flatten();
+        let texts = may_be_due.then(|| self.texts(retention, now_ms)).into_iter().flatten();
         texts.filter_map(move |(owner, term)| term.is_due(ends_ms, now_ms).then_some(owner))
     }
 
-    fn texts(&self) -> impl Iterator<Item = (Owner, TextTerm)> {
+    /// Leaves out the orders that are too recent to be due at `now_ms`.
+    fn texts<'a>(&'a self, retention: Retention<'a>, now_ms: u64) -> impl Iterator<Item = (Owner, TextTerm)> {
         let keep_ms = self.texts_keep_ms();
         let undated = [(Owner::Event, !self.note.is_empty()), (Owner::Unplaced, self.has_unplaced_references())];
         let undated = undated.into_iter().filter(|(_, exists)| *exists);
@@ -105,10 +109,15 @@ impl Sale {
             }
             let contact = record.and_then(|it| it.contact).filter(|_| self.vault.header().erased > 0);
             let is_erased = contact.is_some_and(|it| self.vault.get(it).is_none());
-            let at_ms = self.orders.get(order)?.placed_at_ms.max(self.membership_ends_ms(Origin::Order { order }));
-            Some((Owner::Order(order), TextTerm { at_ms, keep_ms: if is_erased { 0 } else { keep_ms } }))
+            let (placed_ms, keep_ms) = (self.orders.get(order)?.placed_at_ms, if is_erased { 0 } else { keep_ms });
+            let term = || TextTerm { at_ms: placed_ms.max(retention.order_ends_ms(order)), keep_ms };
+            (placed_ms.saturating_add(keep_ms) <= now_ms).then(|| (Owner::Order(order), term()))
         });
-        undated.map(move |(owner, _)| (owner, TextTerm { at_ms: self.cards_end_ms(), keep_ms })).chain(orders)
+        // An event without a date is over once its sale is closed.
+        let last = self.orders_placed().checked_sub(1).filter(|_| self.phase() == Phase::Closed);
+        let last = last.and_then(|it| self.orders.get(self.nth_order(it)?)).map_or(0, |it| it.placed_at_ms);
+        let at_ms = retention.latest_ms.max(last);
+        undated.map(move |(owner, _)| (owner, TextTerm { at_ms, keep_ms })).chain(orders)
     }
 
     fn texts_keep_ms(&self) -> u64 {

@@ -20,7 +20,7 @@ const RENEWAL_DAYS: u16 = 60;
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct Record {
     pub period: Period,
-    /// The day on which staff ended it. Needs `Feature::FormerMembers`.
+    /// The day on which staff ended it. Needs `Feature::RetentionByOrder`.
     ended_on: Option<Day>,
     is_ended: bool,
     renewed_by: Option<OrderId>,
@@ -156,27 +156,10 @@ impl Sale {
         self.memberships().map_or(0, |it| self.day_ends_ms(it.last_day))
     }
 
-    /// Returns when the cards end that an envelope was stored for, or 0 if there are none.
-    pub fn membership_ends_ms(&self, origin: Origin) -> u64 {
-        if self.membership_plan().is_none() {
-            return 0;
-        }
-        // An unpaid order has no cards yet, and loses its envelopes when it is abandoned.
-        if !self.has(Feature::FormerMembers) || matches!(origin, Origin::Checkout { .. }) {
-            return self.cards_end_ms();
-        }
-        // An exchange passes the envelopes on to the new order.
-        let orders = origin.order().into_iter().flat_map(|it| self.descendants(it));
-        orders.map(|it| self.order_cards_end_ms(it)).max().unwrap_or(0)
-    }
-
-    fn order_cards_end_ms(&self, order: OrderId) -> u64 {
-        let Ok(tickets) = self.tickets(order) else {
-            return self.reversals(order).last().map_or(0, |it| it.at_ms);
-        };
-        let records = tickets.iter().filter_map(|it| self.card_record(order, it.number.place));
-        let days = records.map(|it| it.period.last.min(it.ended_on.unwrap_or(Day::MAX)));
-        self.day_ends_ms(days.max().unwrap_or(0))
+    /// Returns when a card expires, or the end of the day on which staff ended it.
+    pub(crate) fn card_ends_ms(&self, ticket: &Ticket) -> Option<u64> {
+        let record = self.card_record(ticket.order, ticket.number.place)?;
+        Some(self.day_ends_ms(record.period.last.min(record.ended_on.unwrap_or(Day::MAX))))
     }
 
     fn day_ends_ms(&self, last: Day) -> u64 {
@@ -288,7 +271,8 @@ impl Sale {
             record.period = change.period.unwrap_or(record.period);
             record.is_ended = change.is_ended.unwrap_or(record.is_ended);
             let today = self.membership_plan().map(|it| it.day(self.now_ms));
-            record.ended_on = record.ended_on.or(today).filter(|_| record.is_ended && self.has(Feature::FormerMembers));
+            record.ended_on =
+                record.ended_on.or(today).filter(|_| record.is_ended && self.has(Feature::RetentionByOrder));
             self.memberships_mut().put_card((change.order, change.place), record);
         }
     }

@@ -212,3 +212,25 @@ fn texts_expire_with_the_contacts_and_those_of_an_erased_buyer_with_the_event() 
     assert_eq!(kept_at(ends_ms + 400 * DAY_MS - 1), ([false, true], true));
     assert_eq!(kept_at(ends_ms + 400 * DAY_MS), ([false, false], false));
 }
+
+#[test]
+fn visitor_of_a_running_calendar_expires_with_their_own_ticket() {
+    use crate::policy::test_event::{TestEvent, at};
+
+    let rules = onsale_domain::rules::SaleRules::default();
+    let mut event = TestEvent::example("museum", rules, "2083-02-01T10:00Z").open();
+    let orders = ["Entry 2083-03-02 11:00", "Yearly card"].map(|section| {
+        let order = event.buy(&[event.standing(section, 1)]).unwrap();
+        event.run(set_email(order, "ada@example.org"));
+        order
+    });
+    let mut kept_at = |now_ms: u64| {
+        event.now_ms = now_ms;
+        event.run(ExpireEnvelopes { starts_at_ms: 0 });
+        orders.map(|it| event.sale.contact(it).is_some())
+    };
+    let (slot_ms, card_ends_ms) = (at("2083-03-02T11:00+01:00"), at("2084-03-02T00:00+01:00"));
+    assert_eq!(kept_at(slot_ms + 400 * DAY_MS), [true, true]);
+    assert_eq!(kept_at(card_ends_ms + 400 * DAY_MS - 1), [false, true]);
+    assert_eq!(kept_at(card_ends_ms + 400 * DAY_MS), [false, false]);
+}

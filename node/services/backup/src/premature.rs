@@ -86,13 +86,14 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
         }
         let entry = restore.map.sales.get(event).or(restore.later_map.sales.get(event));
         let restored = base.as_ref().unwrap_or(&last);
-        let last_date_ms = restored.last_date_ms(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
+        let retention = restored.retention(entry.map_or(0, |it| it.starts_at_ms.max(0) as u64));
         // Restore only the envelopes that are gone, although the terms of either state would still retain them.
         evidence.expired.retain(|number, item| {
-            let is_retained = |sale: &Sale| {
-                sale.vault().retained_until_ms(item, last_date_ms.max(sale.membership_ends_ms(item.origin))) > now_ms
-            };
-            last.vault().get(*number).is_none() && (is_retained(restored) || is_retained(&last))
+            // The restored state may lack the entry's order, and then does not know its tickets.
+            let is_known = item.origin.order().is_none_or(|it| restored.order(it).is_some());
+            let starts_ms = if is_known { retention.starts_ms(item) } else { retention.latest_ms };
+            let mut terms = [restored, &last].into_iter().map(Sale::vault);
+            last.vault().get(*number).is_none() && terms.any(|it| it.retained_until_ms(item, starts_ms) > now_ms)
         });
         if last.now_ms() > horizon_ms() {
             notes.push(format!(
@@ -157,7 +158,7 @@ async fn collect_evidence(
             let vault = sale.vault();
             let is_jump = sale.now_ms() <= horizon_ms && at_ms > horizon_ms;
             let overdue = expiries.iter().flat_map(|starts_ms| {
-                let overdue = sale.overdue_envelopes(*starts_ms, at_ms.max(sale.now_ms()));
+                let overdue = sale.retention(*starts_ms).overdue(at_ms.max(sale.now_ms()));
                 // Each command erases at most `ENVELOPES_PER_COMMAND_MAX` envelopes.
                 overdue.take(ENVELOPES_PER_COMMAND_MAX * expiries.len())
             });

@@ -68,7 +68,9 @@ fn effects(feature: Feature) -> Vec<Effect> {
         UnverifiedOrders => when(|sale, _| is_selling(sale) && sale.limits_inboxes()),
         ProvisionalDates => vec![],
         ExpiringTexts => when(|sale, _| sale.text_terms().next().is_some()),
-        FormerMembers => when(|sale, _| sale.membership_plan().is_some() && sale.vault().live_count() > 0),
+        RetentionByOrder => when(|sale, _| {
+            (sale.membership_plan().is_some() || !sale.slots().is_empty()) && sale.vault().live_count() > 0
+        }),
         AwaitedMailServer => vec![],
         VerifiedSignOn => vec![],
         TransfersOutlastDowntime => vec![],

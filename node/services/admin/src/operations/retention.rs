@@ -22,12 +22,20 @@ use crate::Admin;
 
 /// The most commands for one event in one round. The next round continues the work.
 const COMMANDS_MAX: usize = 200;
+/// A search for expired data can read all of an event's orders, so it waits one more round for each this many.
+const ORDERS_PER_ROUND: u64 = 20_000;
+
+/// What a round may have to do for an event.
+struct Work {
+    has_expired: bool,
+    has_checkouts: bool,
+}
 
 impl Admin {
     /// Runs the retention loop forever.
     pub async fn run_retention(self: Arc<Self>) {
         let interval = Duration::from_secs(self.parts.settings.retention_every_s.into());
-        loop {
+        for round in 0..u64::MAX {
             tokio::time::sleep(interval).await;
             for organiser in self.map().organisers.values() {
                 // If it fails, it is still due in the next round.
@@ -36,14 +44,18 @@ impl Admin {
             for sale in self.router().sales.all() {
                 let event_id = sale.id().0;
                 let cluster = &self.parts.cluster;
-                if cluster.leader(sale.group()) != Some(cluster.node_id())
-                    || matches!(self.needs_retention(&sale).await, Ok(false))
+                if cluster.leader(sale.group()) != Some(cluster.node_id()) {
+                    continue;
+                }
+                let work = self.retention_work(&sale, round).await;
+                let work = work.unwrap_or(Work { has_expired: true, has_checkouts: true });
+                if !(work.has_expired || work.has_checkouts)
                     || !cluster.ready()
                     || self.leading_replica(event_id).is_err()
                 {
                     continue;
                 }
-                if let Err(Refusal::Problem(problem)) = self.expire(event_id).await {
+                if let Err(Refusal::Problem(problem)) = self.erase_due_data(event_id, work).await {
                     let reason = problem.detail.as_str();
                     tracing::warn!(event_id, why = reason, "expired personal data could not be erased yet");
                 }
@@ -51,30 +63,41 @@ impl Admin {
         }
     }
 
-    /// Returns whether any step of the round may have work. Most sales have none, and are woken only for this.
-    async fn needs_retention(&self, replica: &SaleHandle) -> Answer<bool> {
+    /// Most sales have no work, and are woken only for this.
+    async fn retention_work(&self, replica: &SaleHandle, round: u64) -> Answer<Work> {
         let entry = self.event_entry(replica.id().0)?;
         let starts_at_ms = entry.starts_at_ms.try_into().unwrap_or(0);
         let erases_texts = self.erases_texts();
-        let read = move |sale: &Sale, now_ms| {
-            has_overdue_data(sale, starts_at_ms, now_ms)
-                || sale.vault().has_checkouts()
-                || (erases_texts && sale.has_overdue_texts(starts_at_ms, now_ms))
+        let read = move |sale: &Sale, now_ms| Work {
+            has_expired: round.is_multiple_of(1 + u64::from(sale.orders_placed()) / ORDERS_PER_ROUND)
+                && (has_overdue_data(sale, starts_at_ms, now_ms)
+                    || (erases_texts && sale.has_overdue_texts(starts_at_ms, now_ms))),
+            has_checkouts: sale.vault().has_checkouts(),
         };
         let now_ms = self.confirmed_ms();
         let archived = move |summary: &ArchiveSummary| {
             let has_texts = erases_texts && summary.expiries.has_overdue_texts(starts_at_ms, now_ms);
-            Some(has_texts || summary.expiries.are_due(starts_at_ms, now_ms))
+            Some(Work {
+                has_expired: has_texts || summary.expiries.are_due(starts_at_ms, now_ms),
+                has_checkouts: false,
+            })
         };
-        let needs = replica.read_or_cached(read, archived).await;
-        needs.map_err(|failure| self.read_failed(failure))
+        let work = replica.read_or_cached(read, archived).await;
+        work.map_err(|failure| self.read_failed(failure))
     }
 
-    async fn expire(&self, event_id: u64) -> Answer<()> {
+    async fn erase_due_data(&self, event_id: u64, work: Work) -> Answer<()> {
         // Erasure cannot be undone, so it waits for a confirmed clock.
         if !self.parts.components.wall.is_confirmed() {
             return Ok(());
         }
+        if work.has_expired {
+            self.expire(event_id).await?;
+        }
+        self.drop_checkouts(event_id).await
+    }
+
+    async fn expire(&self, event_id: u64) -> Answer<()> {
         for _ in 0..COMMANDS_MAX {
             let starts_at_ms = self.event_entry(event_id)?.starts_at_ms;
             let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
@@ -98,8 +121,7 @@ impl Admin {
             self.run_service(event_id, IdempotencyKey(0), expire).await?;
         }
         let starts_at_ms = self.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
-        self.expire_texts(&self.leading_replica(event_id)?, starts_at_ms).await?;
-        self.drop_checkouts(event_id).await
+        self.expire_texts(&self.leading_replica(event_id)?, starts_at_ms).await
     }
 
     fn erases_texts(&self) -> bool {
@@ -174,5 +196,5 @@ impl Admin {
 }
 
 fn has_overdue_data(sale: &Sale, starts_at_ms: u64, now_ms: u64) -> bool {
-    sale.overdue_envelopes(starts_at_ms, now_ms).next().is_some()
+    sale.retention(starts_at_ms).overdue(now_ms).next().is_some()
 }

@@ -8,8 +8,8 @@ use onsale_domain::command::TextTerm;
 /// Determines when a sale's earliest personal data expires, even if the event is rescheduled in the cluster map.
 pub struct Expiries {
     ends_ms: u64,
-    /// Maps each retention period to the earliest time at which an envelope (an encrypted personal record) was
-    /// created, or its membership ended if that is later.
+    /// Maps each retention period to the earliest time from which it counts for an envelope (an encrypted personal
+    /// record).
     oldest: BTreeMap<u64, u64>,
     /// The free texts that expire first.
     texts: Vec<TextTerm>,
@@ -17,11 +17,11 @@ pub struct Expiries {
 
 impl Expiries {
     pub fn of(sale: &Sale) -> Expiries {
-        let (vault, mut oldest) = (sale.vault(), BTreeMap::new());
+        let (vault, retention, mut oldest) = (sale.vault(), sale.retention(0), BTreeMap::new());
         // Everything is overdue at the end of time, so this visits all envelopes. With an event end of 0, `retained_until_ms` is
         // an envelope's creation time plus its retention period.
         for envelope in vault.overdue(0, u64::MAX).filter_map(|number| vault.get(number)) {
-            let from_ms = envelope.at_ms.max(sale.membership_ends_ms(envelope.origin));
+            let from_ms = retention.starts_ms(envelope);
             let oldest_ms = oldest.entry(vault.retained_until_ms(envelope, 0) - envelope.at_ms).or_insert(from_ms);
             *oldest_ms = from_ms.min(*oldest_ms);
         }
@@ -31,7 +31,7 @@ impl Expiries {
         texts.sort_unstable_by_key(|it| (kind(it), it.at_ms));
         texts.dedup_by_key(|it| kind(it));
         texts.shrink_to_fit();
-        Expiries { ends_ms: sale.last_date_ms(0), oldest, texts }
+        Expiries { ends_ms: retention.earliest_ms, oldest, texts }
     }
 
     pub fn has_overdue_texts(&self, starts_at_ms: u64, now_ms: u64) -> bool {

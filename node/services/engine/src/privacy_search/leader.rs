@@ -66,7 +66,7 @@ pub async fn fetch_local(router: &dyn Router, request: FindEnvelopesRequest) -> 
 /// Returns the records with the request's search tag, from number `from` on. Without a tag, returns the
 /// contact of its order, or else only record `from`.
 fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Result<FindEnvelopesResponse, Rejection> {
-    let vault = sale.vault();
+    let (vault, retention) = (sale.vault(), sale.retention(starts_at_ms));
     vault.check_master(request.master)?;
     let is_visible = |partner: PartnerId, order: Option<OrderId>| {
         request.partner_id.is_none_or(|own| own == partner.0)
@@ -81,7 +81,7 @@ fn page(sale: &Sale, request: &FindEnvelopesRequest, starts_at_ms: u64) -> Resul
             number,
             kept: record.to_bytes().into(),
             statement: vault.terms_at(number).of(record.origin.purpose()).statement.clone(),
-            until_ms: sale.retained_until_ms(record, starts_at_ms),
+            until_ms: retention.until_ms(record),
             is_through_owner,
             has_other_owner: owner != Some(number),
             has_other_subject: subject(owner) != subject(Some(number)),
