@@ -72,3 +72,37 @@ fn daily_pass_admits_once_on_the_day_that_only_the_system_clock_has_reached() {
     shop.run(SetClockOffset { last_ms: shop.now_ms, offset_ms: DAY_MS });
     assert_eq!([0, 0, 1, 1].map(|place| enters(&mut shop, place)), [true, false, true, false]);
 }
+
+#[test]
+fn type_or_batch_that_has_ended_by_the_system_clock_is_not_sold() {
+    use onsale_domain::command::{Command, HoldLine, PlaceHold, Request};
+    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId};
+    use onsale_domain::rejection::Rejection;
+
+    use crate::policy::shop::{NEWEST_LEVEL, parse_time};
+
+    let until = "2026-08-01T00:00:00Z";
+    let until_ms = parse_time(until).unwrap() as u64;
+    let prices =
+        |end: &str| format!("currency = 'EUR'\nprices = {{ A = 1, B = 1, C = 1 }}\n[type]\nid = 'early'\n{end}");
+    let by_type = Shop::at_level(NEWEST_LEVEL, &prices(&format!("until = {until}")), "");
+    let by_batch = Shop::at_level(NEWEST_LEVEL, &prices(""), &format!("batch = {{ sections = 'A', until = {until} }}"));
+    for (shop, expected) in [
+        (by_type, Rejection::TicketTypeNotOnSale { ticket_type: 0 }),
+        (by_batch, Rejection::SectionNotOnSale { section: 0, from_ms: 0 }),
+    ] {
+        let command = Command::PlaceHold(PlaceHold {
+            hold: HoldId(1),
+            buyer: BuyerId(1),
+            ttl_ms: 0,
+            lines: &[HoldLine::General { section: 0, quantity: 1 }],
+            seats: &[],
+            sections: &[],
+            token: None,
+            options: None,
+        });
+        let request =
+            Request { partner: PartnerId(1), channel: ChannelId(1), key: IdempotencyKey(1), hash: 0, command };
+        assert_eq!([until_ms - 1, until_ms].map(|it| shop.sale.rejection_at(&request, it)), [None, Some(expected)]);
+    }
+}

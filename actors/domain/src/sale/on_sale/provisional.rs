@@ -4,6 +4,7 @@
 
 use crate::command::{Command, HoldLine, Request, Service};
 use crate::ids::{HoldId, SeatRef};
+use crate::price::TicketChoice;
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 
@@ -15,7 +16,9 @@ impl Sale {
             return None;
         }
         match &request.command {
-            Command::PlaceHold(it) => self.purchase_rejection(it.lines, it.seats, it.sections, later_ms),
+            Command::PlaceHold(it) => self
+                .purchase_rejection(it.lines, it.seats, it.sections, later_ms)
+                .or_else(|| self.type_rejection(it.options.map_or(&[][..], |it| &it.tickets), later_ms)),
             Command::ChangeHold(it) if !it.lines.is_empty() => {
                 self.purchase_rejection(it.lines, it.seats, it.sections, later_ms)
             }
@@ -69,8 +72,27 @@ impl Sale {
             self.passes_by(self.after_sale.timetable.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
                 || self.passes_by(self.section_entry_ends_ms(*it), later_ms)
                 || self.passes_by(self.departs_ms(*it), later_ms)
+                || self.passes_by(self.batches_end_ms(*it), later_ms)
         })?;
         Some(Rejection::SectionNotOnSale { section, from_ms: 0 })
+    }
+
+    /// A choice without a name, like no choice, selects the first type.
+    fn type_rejection(&self, choices: &[TicketChoice], later_ms: u64) -> Option<Rejection> {
+        let (_, prices) = self.price_list()?;
+        let has_default = choices.is_empty() || choices.iter().any(|it| it.kind.is_empty() && it.count > 0);
+        let (ticket_type, _) = (0..=u16::MAX).zip(&prices.list.types).find(|(number, kind)| {
+            self.passes_by(Some(kind.until_ms), later_ms)
+                && (*number == 0 && has_default || choices.iter().any(|it| it.kind.is(&kind.id) && it.count > 0))
+        })?;
+        Some(Rejection::TicketTypeNotOnSale { ticket_type })
+    }
+
+    /// Returns the end of the last batch that is selling a section, if all have one.
+    fn batches_end_ms(&self, section: u16) -> Option<u64> {
+        let batches = self.inventory().batches.iter();
+        let running = batches.filter(|it| it.sections.contains(&section) && it.is_running(self.now_ms));
+        running.map(|it| if it.until_ms == 0 { u64::MAX } else { it.until_ms }).max()
     }
 
     /// A hold outlasts the sales window, but not its tickets' entry or the event.
