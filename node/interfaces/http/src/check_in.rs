@@ -2,6 +2,7 @@
 //!
 //! To *redeem* a ticket is to check it in. `pairing::check_gates` limits a paired phone to its own gates.
 
+use onsale_admin::Subject;
 use onsale_admin::box_office::{attendance, door_search, pairing};
 use onsale_api::requests::{Redeem, Upload};
 use onsale_api::responses;
@@ -19,7 +20,7 @@ pub fn routes(routes: &mut RouteTable) {
     routes.post(REDEEM, needs(CheckTickets), redeem)
         .body::<Redeem>().response::<onsale_tickets::Verdict>()
         .summary("Checks a ticket in at a gate, or returns the reason for refusing it.");
-    routes.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets), upload)
+    routes.post("/v1/events/{event_id}/gate/scans", needs(CheckTickets).all_orders(true), upload)
         .body::<Upload>().response::<responses::Uploaded>()
         .summary("Uploads the scans that a gate made while offline.");
     routes.get("/v1/events/{event_id}/gate/bundle", needs(CheckTickets).all_orders(true), offline_bundle)
@@ -37,7 +38,12 @@ async fn redeem(call: Call) -> Response {
     // The console, the door page and `onsale gate` mark what a person has typed.
     let is_typed = call.request.query_string() == "typed=true";
     let typed = request.number.clone().filter(|_| is_typed);
+    // A code or a wristband shows that the visitor is present. A name or a number would search others' orders.
+    let searcher = if request.name.is_some() || request.number.is_some() { Some(call.caller()?) } else { None };
     let response = call.reply(move |admin| async move {
+        if let Some(caller) = searcher {
+            admin.check_in_scope(&caller, event_id, Subject::AllOrders).await?;
+        }
         let verdict = match admin.bare_number_refusal(event_id, typed).await? {
             Some(refusal) => refusal,
             None => door_search::redeem(&admin, event_id, key, request).await?,

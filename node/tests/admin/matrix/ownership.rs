@@ -115,6 +115,11 @@ fn box_office_handles_only_the_orders_in_its_scope() {
         for tail in ["unusual", "emails", "gate/bundle", "gate/updates"] {
             assert_eq!(get(tail).status == 200, in_scope && partner != 1, "{tail} {spec}");
         }
+        for (claim, is_search) in [("code", false), ("name", true), ("number", true)] {
+            let body = json!({ "gate": "north", claim: "999-1" }).to_string();
+            let status = node.call_as(&key, "POST", &format!("{event}/gate/redeem"), &body).status;
+            assert_eq!(status == 403, is_search && (!in_scope || partner == 1), "{claim} {spec}");
+        }
     }
 }
 
