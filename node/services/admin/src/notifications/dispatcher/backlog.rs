@@ -18,7 +18,7 @@ use super::session::new_key;
 use super::{CHANNELS, NO_SERVER};
 use crate::Admin;
 
-/// An older message stays unsent.
+/// Once an event has begun, or if it has no date, an older message is probably about a visit that is over.
 const AGE_MAX_MS: u64 = 30 * 86_400_000;
 const INTERVAL: Duration = Duration::from_secs(2);
 const TIMEOUT: Duration = Duration::from_secs(5);
@@ -79,10 +79,11 @@ fn first_skipped(sale: &Sale, end: u32, now_ms: u64) -> Option<u32> {
         return None;
     }
     let (_, email, _) = CHANNELS.into_iter().find(|it| it.0 == PayloadKind::Email)?;
+    let is_ahead = sale.event_starts_ms().is_some_and(|starts_ms| starts_ms > now_ms);
     // An earlier policy may have named a destination that sent emails.
     let is_skipped = |index: &u32| {
         let entry = sale.outbox_entry(*index);
-        entry.is_some_and(|it| it.delivered & email == 0 && now_ms.saturating_sub(it.at_ms) < AGE_MAX_MS)
+        entry.is_some_and(|it| it.delivered & email == 0 && (is_ahead || now_ms.saturating_sub(it.at_ms) < AGE_MAX_MS))
     };
     (0..end).rev().take_while(is_skipped).last()
 }
