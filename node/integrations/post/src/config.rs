@@ -115,6 +115,9 @@ pub struct DestinationConfig {
     /// The calling code, such as `49`, of phone numbers that are written without one.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub country: String,
+    /// Further calling codes to which any number of SMS may go.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub other_countries: Vec<String>,
     /// The approved templates at an SMS service that does not accept free text.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub templates: BTreeMap<TemplateKind, Template>,
@@ -230,6 +233,7 @@ impl Default for DestinationConfig {
             user: String::new(),
             from: String::new(),
             country: String::new(),
+            other_countries: Vec::new(),
             templates: BTreeMap::new(),
             ca_cert: String::new(),
             partner: String::new(),

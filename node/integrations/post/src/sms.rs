@@ -1,10 +1,13 @@
 //! Delivers a message through the API of an SMS service. Each service has a module that builds its request and
 //! interprets its response. This module checks the settings and makes the call.
 
+mod abroad;
 mod aliyun;
 mod phone;
 mod twilio;
 mod vonage;
+
+use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -33,6 +36,7 @@ pub struct Sms {
     config: DestinationConfig,
     uri: Uri,
     agent: Agent,
+    abroad: abroad::Allowance,
 }
 
 /// One SMS to one phone number.
@@ -56,7 +60,9 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
         return Err("templates: applies only to the service \"aliyun\"".into());
     }
     let Some(service) = config.service else {
-        if config.country.is_empty() {
+        if !config.other_countries.is_empty() {
+            return Err("other_countries: has no effect without a service".into());
+        } else if config.country.is_empty() {
             return Ok(());
         }
         return Err("country: has no effect without a service".into());
@@ -79,6 +85,9 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
     if !config.country.is_empty() && !phone::is_country(&config.country) {
         return Err("country: must be a calling code without +, such as \"49\"".into());
     }
+    if !config.other_countries.iter().all(|it| phone::is_country(it)) {
+        return Err("other_countries: must be calling codes without +, such as \"49\"".into());
+    }
     match service {
         SmsService::Twilio | SmsService::Vonage => Ok(()),
         SmsService::Aliyun => aliyun::check(config),
@@ -87,7 +96,13 @@ pub fn check(config: &DestinationConfig) -> Result<(), String> {
 
 impl Sms {
     pub fn open(config: &DestinationConfig, service: SmsService, uri: Uri, guard: Guard) -> Result<Self, String> {
-        Ok(Self { service, agent: http::agent(config, guard)?, config: config.clone(), uri })
+        Ok(Self {
+            service,
+            agent: http::agent(config, guard)?,
+            config: config.clone(),
+            uri,
+            abroad: Default::default(),
+        })
     }
 }
 
@@ -106,6 +121,7 @@ impl Adapter for Sms {
                 None => return Ok(Receipt::default()),
             },
         };
+        self.abroad.admit(&self.config, message.id, &message.number, Instant::now()).map_err(DeliveryError::refused)?;
         let mut request = self.agent.post(&call.url);
         for (name, value) in call.headers {
             request = request.header(name, value);
