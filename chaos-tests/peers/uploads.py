@@ -11,6 +11,7 @@ import random
 import sys
 import tempfile
 import time
+import zlib
 from contextlib import closing
 from pathlib import Path
 
@@ -24,7 +25,10 @@ SETTLE_S = 15
 
 
 def picture(number: int) -> bytes:
-    return PIXEL + random.Random(number).randbytes(PICTURE_BYTES - len(PIXEL))
+    # An upload loses what follows its end, so the padding is a frame that no viewer reads.
+    padding = random.Random(number).randbytes(PICTURE_BYTES - len(PIXEL) - 12)
+    chunk = len(padding).to_bytes(4, "big") + b"fdAT" + padding + zlib.crc32(b"fdAT" + padding).to_bytes(4, "big")
+    return PIXEL[:-12] + chunk + PIXEL[-12:]
 
 
 def from_shop(port: int, upload_id: str) -> bytes:

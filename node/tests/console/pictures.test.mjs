@@ -2,14 +2,28 @@
 
 import assert from "node:assert/strict";
 import { test } from "node:test";
+import { crc32 } from "node:zlib";
 
 import { go, inspect, press, rig, tab } from "./browser.mjs";
 
 const PIXEL = "iVBORw0KGgoAAAANSUhEUgAAAAEAAAABCAAAAAA6fptVAAAACklEQVR4nGM4BgAAyADHYPOUrwAAAABJRU5ErkJggg==";
 
+/**
+ * Returns the pixel with a resolution that depends on the name, because equal pictures are stored once.
+ * @param {string} name
+ */
+function distinct(name) {
+  const [pixel, chunk] = [Buffer.from(PIXEL, "base64"), Buffer.alloc(21)];
+  chunk.writeUInt32BE(9);
+  chunk.write("pHYs", 4);
+  for (const at of [8, 12]) chunk.writeUInt32BE(crc32(name) >>> 1, at);
+  chunk.writeUInt32BE(crc32(chunk.subarray(4, 17)), 17);
+  return Buffer.concat([pixel.subarray(0, 33), chunk, pixel.subarray(33)]);
+}
+
 test("an organiser deletes unused pictures, but not the logo", async (t) => {
   for (const name of ["old logo", "new logo", "<b>poster", "flyer"]) {
-    const file = Buffer.concat([Buffer.from(PIXEL, "base64"), Buffer.from(name)]);
+    const file = distinct(name);
     const { upload_id } = await rig.node.call("POST", `/v1/uploads?organiser=Gallery&name=${name}`, file);
     if (name.endsWith("logo")) await rig.node.call("PUT", "/v1/profile?organiser=Gallery", { logo_id: upload_id });
   }

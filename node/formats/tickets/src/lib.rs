@@ -16,6 +16,7 @@ mod keyboard;
 mod number;
 pub mod pdf;
 pub mod picture;
+pub mod picture_metadata;
 pub mod rotating;
 mod scanner;
 pub mod signed;

@@ -84,6 +84,13 @@ impl Orientation {
         value.filter(|it| (1..=8).contains(it) && !file.starts_with(b"RIFF")).map_or(Orientation::UPRIGHT, Orientation)
     }
 
+    /// Returns EXIF data with nothing else, unless the picture is upright.
+    pub(crate) fn exif(self) -> Option<Vec<u8>> {
+        // A big-endian TIFF header, and a directory whose only field is one 16-bit orientation.
+        let head = b"MM\0*\0\0\0\x08\0\x01\x01\x12\0\x03\0\0\0\x01";
+        (self != Orientation::UPRIGHT).then(|| [head.as_slice(), &[0, self.0 as u8, 0, 0], &[0; 4]].concat())
+    }
+
     /// Converts a width and a height between the stored and the upright picture.
     pub fn size(self, (width, height): (usize, usize)) -> (usize, usize) {
         if self.0 >= 5 { (height, width) } else { (width, height) }

@@ -9,7 +9,10 @@ fn uploads_and_profiles_are_restored() {
         ["backup", "logo.png", "poster.png", "copy"].map(|name| directory.path().join(name));
     let mut picture = onsale_tickets::png("logo").unwrap();
     std::fs::write(&logo, &picture).unwrap();
-    picture.resize(onsale_cluster::map::Uploads::FILE_BYTES_MAX, 7);
+    // One more chunk of pixels, before the last chunk, makes it as large as an upload can be.
+    let end = picture.split_off(picture.len() - 12);
+    let length = onsale_cluster::map::Uploads::FILE_BYTES_MAX - picture.len() - 24;
+    picture.extend([(length as u32).to_be_bytes().as_slice(), b"IDAT", &vec![7; length + 4], &end].concat());
     std::fs::write(&poster, &picture).unwrap();
     let config = backup_config(&backup);
     let mut local = crate::support::nodes::start(1, config.clone());

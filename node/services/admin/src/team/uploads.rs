@@ -11,6 +11,7 @@ use onsale_cluster::uploads::UploadFailure;
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{self as log, PutUpload, RemoveUpload};
 use onsale_tickets::picture::Picture;
+use onsale_tickets::picture_metadata::without_metadata;
 
 use crate::refusals::{map_change_failed, rejected};
 use crate::{Admin, organiser};
@@ -139,6 +140,7 @@ fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutU
         return Err(Problem::bad_request(reason));
     }
     let picture = Picture::identify(&content).map_err(Problem::bad_request)?;
+    let content = Bytes::from(without_metadata(&content).map_err(Problem::bad_request)?);
     Ok(PutUpload {
         id: onsale_cluster::uploads::id_of(&organiser, &content),
         organiser,
