@@ -94,6 +94,10 @@ async fn a_shop_shows_prices_and_a_buyer_pays_what_was_shown() {
         codes: vec!["FRIENDS".into()],
         ..Default::default()
     };
+    let mut without_code = quote.clone();
+    without_code.codes.clear();
+    let skipped = prices.quote_tickets(node.auth(without_code)).await.unwrap().into_inner().skipped;
+    assert_eq!(Vec::from_iter(skipped.iter().map(|it| it.name.as_str())), [""]);
     let quoted = prices.quote_tickets(node.auth(quote)).await;
     let quoted = quoted.unwrap().into_inner();
     let shown = quoted.price.unwrap();

@@ -98,18 +98,17 @@ impl PricesService for Prices {
             let left = shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
             quote = reads::await_local(deadline, quote_within(left)).await?;
         }
-        let (_, priced, mut skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
+        let (_, priced, skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
         // `limits` are the price list's rules.
         let rules = &priced.price_list.list.limits;
-        // A rule may be named after its promo code, so hide such a rule from a buyer who does not qualify (`NotOpen`).
-        skipped.retain(|(rule, reason)| {
-            let rule = &rules[usize::from(*rule)];
-            let codes = &rule.audience.codes;
-            *reason != Skip::NotOpen || codes.binary_search(&rule.id.to_uppercase()).is_err()
-        });
-        let skipped = skipped.into_iter().map(|(rule, reason)| SkippedRule {
-            name: rules[usize::from(rule)].id.clone(),
-            reason: skip_reason(reason).into(),
+        let skipped = skipped.into_iter().map(|(rule, reason)| {
+            let rule = &rules[usize::from(rule)];
+            // A code often resembles the ID of its rule, so a buyer who lacks the code must not see that.
+            let is_secret = reason == Skip::NotOpen && rule.audience.needs_code();
+            SkippedRule {
+                name: if is_secret { String::new() } else { rule.id.clone() },
+                reason: skip_reason(reason).into(),
+            }
         });
         Ok(Response::new(QuoteTicketsResponse {
             price: Some(price_message(&priced, channel)),
