@@ -171,6 +171,7 @@ features! {
     5 UnconfirmedRefunds "A refund is paid by hand only once, and only after a final refusal unless that is forced.";
     5 FinalClosings "A till's closing records the payments that it covers, so later ones do not change it.";
     5 MovedReservations "A counter's reservation that is due around the start follows a change of date.";
+    5 ImportedRefunds "The refund of an imported order that is marked as paid counts as paid by the organiser.";
     5 BlockedReservations "Blocking a gift card also ends its reservations for unpaid orders.";
     5 AbandonedTransfers "A buyer can give up a bank transfer and keep the seats, to pay in another way.";
     5 ReservedVouchers "A voucher's part of an order is reserved while a bank transfer or a debit is awaited for the rest.";

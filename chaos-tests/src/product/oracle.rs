@@ -217,7 +217,8 @@ fn check_clearing(actors: &Actors, intents: &[Intent], found: &[&Discrepancy]) -
         let legs = posting.legs.iter().filter(|it| it.account == Account::Clearing);
         legs.map(|leg| ("shares", posting.order, leg.amount))
     });
-    let entries = actors.values().flat_map(Sale::all_till_entries);
+    // A refund that is marked as paid has the same method, but is money that has left.
+    let entries = actors.values().flat_map(Sale::all_till_entries).filter(|it| it.purpose != Purpose::Payout);
     let credits =
         entries.filter(|it| it.tender.method == Method::Other).map(|it| ("exchange credits", it.order, it.amount));
 

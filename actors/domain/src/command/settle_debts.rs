@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::{AfterSaleRecord, Creditor, DEBTS_MAX, Debt, EventStatus};
 use crate::features::Feature;
-use crate::ids::OrderId;
+use crate::ids::{OrderId, PartnerId};
 use crate::ledger::{Account, Cause};
 use crate::price::sum;
 use crate::rejection::Rejection;
@@ -142,9 +142,11 @@ impl Sale {
                 Creditor::Buyer { order } => {
                     let change = unpaid.saturating_sub(self.debt(creditor));
                     self.set_unpaid(order, unpaid);
-                    // The order's partner was credited with this refund, but was not asked to pay it.
+                    // The order's partner was credited with this refund, but was not asked to pay it. The organiser has
+                    // the money of an imported order.
+                    let is_organisers = self.has(Feature::ImportedRefunds) && self.is_imported(order);
                     if self.has(Feature::AccountHolders)
-                        && let Some(seller) = self.refunding_counter(order)
+                        && let Some(seller) = self.refunding_counter(order).or(is_organisers.then_some(PartnerId(0)))
                     {
                         let tender = Tender { seller, method: Method::Other, ..Tender::default() };
                         self.add_till_entry(&tender, Purpose::Payout, order, change);

@@ -81,6 +81,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         ReservedVouchers => vec![],
         RefundPayees => vec![],
         UnconfirmedRefunds => when(|sale, _| sale.stopped_payments().next().is_some()),
+        ImportedRefunds => when(|sale, _| sale.orders().any(|it| sale.is_imported(it.id))),
         FinalClosings => vec![],
         BlockedReservations | MovedReservations => vec![],
         AbandonedTransfers => vec![],

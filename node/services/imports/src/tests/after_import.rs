@@ -38,6 +38,11 @@ async fn imported_order_posts_only_its_refund_as_a_debt() {
     ];
     assert_eq!(balances(&theatre.sale(0)), expected);
     assert!(theatre.sale(0).has_debts());
+    // The organiser pays it from the other system's takings, so its payout must not bear it too.
+    let buyer = onsale_domain::after_sale::Creditor::Buyer { order: ticket.order };
+    theatre.apply(0, Service::SettleDebts { debts: vec![(buyer, 1_070)] });
+    let counter = Account::Partner { partner: onsale_domain::ids::PartnerId(0) };
+    assert_eq!(balances(&theatre.sale(0)), [expected[0], (counter, -1_070), expected[2]]);
 
     // Importing a newer file restores neither the returned ticket nor an erased name.
     theatre.apply(0, Service::EraseEnvelopes { numbers: vec![0] });

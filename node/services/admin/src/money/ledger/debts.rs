@@ -122,7 +122,8 @@ pub(super) fn profits_due_ms(sale: &Sale, now_ms: u64) -> Option<u64> {
 /// Returns the partner or counter that must pay a debt, or `None` for the platform.
 fn payer(sale: &Sale, debt: &Debt) -> Option<PartnerId> {
     let (order, partner) = debt.order.zip(debt.partner)?;
-    Some(sale.refunding_counter(order).unwrap_or(partner))
+    let seller = if sale.is_imported(order) { PartnerId(0) } else { partner };
+    Some(sale.refunding_counter(order).unwrap_or(seller))
 }
 
 /// Returns the recorded holder of the account into which a transfer was paid.
