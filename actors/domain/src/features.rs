@@ -145,7 +145,7 @@ features! {
     5 Presale "A price list can have a presale, which holds back every public ticket type and season tickets.";
     5 AddOnDoors "An add-on's own door admits only the tickets whose entry rules name it.";
     5 EmptyConditions "An empty condition in a stored price list, such as `codes = []`, matches nobody.";
-    5 PartialDisputes "A dispute that is lost in part leaves used tickets valid, and the rest of their payment is kept.";
+    5 PartialDisputes "A dispute that is lost in part leaves used and final tickets valid, and the rest of their payment is kept.";
     5 ProviderComparison "Payments are compared with their providers, which supply lost refunds and Connect fees.";
     5 OrganiserTax "The tax on an organiser's sales is part of its payout, and closed periods keep theirs.";
     5 GiftOrResale "A ticket is not resold while it is offered as a gift, and offering it as one withdraws its resale.";

@@ -221,7 +221,7 @@ impl Simulation {
         }
     }
 
-    /// A lost dispute voids every ticket that the charge pays for, unless one was used and some money is left.
+    /// A lost dispute voids every ticket that the charge pays for, unless some money is left and one cannot be returned.
     fn expect_loss(&mut self, payment: OrderId) {
         let is_funded =
             |at: &usize| self.tickets[*at].is_valid && self.pays_for(payment, self.tickets[*at].ticket.order);
@@ -230,7 +230,10 @@ impl Simulation {
         let paid_manually: i64 = paid_manually.flat_map(|it| &it.outside_refunds().manual).map(|it| it.1.amount).sum();
         let stands = self.sale.has(Feature::PartialDisputes)
             && self.provider.charges[&payment].remaining() > paid_manually
-            && funded.iter().any(|at| self.tickets[*at].has_entered);
+            && funded
+                .iter()
+                .map(|at| &self.tickets[*at])
+                .any(|it| it.has_entered || !self.sale.has_free_return(&it.ticket, self.now_ms));
         *self.report.entry("used tickets outlast a dispute").or_default() += u64::from(stands);
         for at in funded {
             // The disputed money is a goodwill refund, so the model no longer knows what the ticket is worth.

@@ -2,7 +2,7 @@
 //!
 //! While a dispute is open, its tickets are blocked and its refunds wait. If it is lost, every order that the charge
 //! pays for is cancelled, and the buyer is refunded what they cost beyond the disputed amount. `partial` has the
-//! exception, for tickets that may have been used.
+//! exception, for tickets that the buyer could not return.
 //!
 //! A dispute's stage only advances, so webhooks may arrive twice and in any order.
 

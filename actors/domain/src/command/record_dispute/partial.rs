@@ -1,7 +1,7 @@
 //! Settles a dispute that is lost for a part of its charge, when the sale can no longer be undone.
 //!
-//! Cancelling the tickets would refund the rest of their price, although their places cannot be sold again. So the
-//! tickets stay valid, and the disputed money is treated like a partial refund that was made at the provider.
+//! Cancelling the tickets would refund the rest of their price, although they were used or their terms refund less.
+//! So they stay valid, and the disputed money is treated like a partial refund that was made at the provider.
 
 use crate::after_sale::{FundSource, OutboxTopic, TicketRecord};
 use crate::change::Change;
@@ -15,7 +15,7 @@ use crate::season::SeasonStatus;
 use crate::ticket::Ticket;
 
 impl Sale {
-    /// Returns whether a dispute is lost, but leaves money that pays for a ticket which may have been used.
+    /// Returns whether a dispute is lost, but leaves money that pays for a ticket which cannot be returned.
     pub(super) fn sale_survives(&self, order: OrderId, index: usize, dispute: Dispute) -> bool {
         if !self.has(Feature::PartialDisputes) || dispute.stage != DisputeStage::Lost {
             return false;
@@ -41,6 +41,7 @@ impl Sale {
         let is_spent = |ticket: Ticket| {
             self.ticket_record(ticket.number).is_some_and(TicketRecord::has_entered)
                 || (1..=self.now_ms).contains(&self.ticket_starts_ms(&ticket))
+                || !self.has_free_return(&ticket, self.now_ms)
         };
         let funded = self.amounts_paid_by(payment, &self.orders_funded_by(payment));
         !self.sells_gift_cards() && funded.iter().filter_map(|(id, _)| self.tickets(*id).ok()).flatten().any(is_spent)

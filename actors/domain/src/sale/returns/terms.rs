@@ -139,6 +139,15 @@ impl Sale {
         }
     }
 
+    /// Returns whether its terms would refund a ticket's whole price now.
+    pub fn has_free_return(&self, ticket: &Ticket, now_ms: u64) -> bool {
+        let policy = self.return_policy(ticket.order);
+        let (tiers, _) = policy.refund_tiers();
+        let tier = tiers.iter().find(|tier| now_ms < self.tier_ends_ms(tier, ticket));
+        let is_free = tier.is_some_and(|it| it.share_ppm == WHOLE_PPM && it.fee == 0);
+        self.has_full_refund(ticket.order, now_ms) || is_free && !policy.is_final(self.ticket_class(ticket).kind)
+    }
+
     /// Plans a removal and applies the refund policy. `terms` selects the tiers, and whether fees are refunded.
     fn check_terms(
         &self,

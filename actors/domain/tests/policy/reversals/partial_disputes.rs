@@ -39,6 +39,22 @@ fn rest_is_kept_after_the_start_without_any_scan() {
 }
 
 #[test]
+fn small_dispute_is_no_way_around_the_refund_terms() {
+    for (terms, owed) in [
+        ("refund_tiers = []", 0),
+        ("never = 'adult'", 0),
+        ("refund_tiers = { before = 0, percent = 50 }", 0),
+        ("refund_tiers = { before = '90 days' }", 0),
+        ("refund_tiers = { before = 0 }", 20_000),
+    ] {
+        let mut shop = Shop::new(&format!("[returns]\n{terms}"));
+        let order = shop.buy(2, "");
+        lose_dispute(&mut shop, order, 2_000);
+        assert_eq!((shop.owed(order), shop.sale.valid_ticket(FIRST, 0).is_ok()), (owed, owed == 0), "{terms}");
+    }
+}
+
+#[test]
 fn later_cancellation_refunds_only_the_rest() {
     let (mut shop, order) = attended(NEWEST_LEVEL);
     lose_dispute(&mut shop, order, 2_000);
