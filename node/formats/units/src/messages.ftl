@@ -59,6 +59,7 @@ console-detail-UNKNOWN_SECTION = { $english }
 console-detail-UNKNOWN_TICKET_TYPE = { $english }
 console-detail-UNKNOWN_VISITOR = { $english }
 console-detail-VISITORS_JOINED = { $english }
+console-detail-accounts-merchant = this account has payments that another merchant could not refund. Keep its ID, and connect the other merchant as a new account
 console-detail-accounts-again = is required for a new account or API address
 console-detail-accounts-fee = fee_percent: must be at least 0 and below 100, with at most two decimals
 console-detail-accounts-platform = { $english }

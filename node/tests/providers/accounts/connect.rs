@@ -159,6 +159,8 @@ fn connected_account_pays_the_fee_that_the_operator_sets() {
     let request = env.server.store().trades[0].request.clone();
     assert!(request.contains("application_fee_amount%5D=90"), "{request}");
 
+    site.fails(&site.operator, SAVE_ACCOUNT, json!({ "settings": { "account_id": "acct_2" } }), "another merchant");
+
     // The fee is posted, and the money stays the organiser's when the account is changed and deleted.
     let no_fee = json!({ "settings": { "fee_percent": 0 } });
     site.ok(&site.operator, SAVE_ACCOUNT, no_fee);

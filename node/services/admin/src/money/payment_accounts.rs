@@ -110,6 +110,12 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
     let admin = &*caller.admin;
     let mut account = validate(admin, name, form, &caller.by).await?;
     let old = admin.map().payment_accounts.get(&account.name).cloned();
+    if old.as_ref().is_some_and(|old| merchant(old) != merchant(&account)) {
+        let usage = events::usage(caller, &account).await?;
+        if usage.paid_orders > 0 || usage.unfinished_payments > 0 || !usage.unavailable_events.is_empty() {
+            return Err(Problem::new(Reason::Conflict, onsale_units::message!("accounts.merchant")).into());
+        }
+    }
     let changes_fee = old.is_some_and(|old| fee(&old) != fee(&account));
     if changes_fee {
         // Only the events remember former fees. Each records the current one when it reports its usage.
@@ -141,6 +147,13 @@ async fn validate(
     let provider = admin.providers().open_stored(&account, &master);
     provider.map_err(Problem::bad_request)?;
     Ok(account)
+}
+
+/// Returns the settings that say who is paid. Only that merchant can refund the account's payments.
+fn merchant(account: &PutPaymentAccount) -> [Option<String>; 2] {
+    let mut settings = stored::settings(account);
+    let name = if account.kind == "alipay" { "app_id" } else { "merchant_id" };
+    [name, "account_id"].map(|name| settings.remove(name))
 }
 
 /// Returns the settings of the platform's fee as they were typed.

@@ -81,6 +81,7 @@ console-detail-UNKNOWN_SECTION = 活动中没有该区域。
 console-detail-UNKNOWN_TICKET_TYPE = 价目表中没有该票种。
 console-detail-UNKNOWN_VISITOR = 没有这位访客。
 console-detail-VISITORS_JOINED = 只能在第一位访客进入等候室之前开启热门场次模式。
+console-detail-accounts-merchant = 此账户已有的收款无法由其他商户退款。请保留原商户号，并将另一商户添加为新账户
 console-detail-accounts-again = 新建账户或更换 API 地址时必须填写
 console-detail-accounts-fee = fee_percent：必须不小于 0 且小于 100，最多两位小数
 console-detail-accounts-platform = 该平台仍有关联账户，请先将其移除
