@@ -26,7 +26,7 @@ const KINDS = {
     private_key: "key",
     alipay_key: "key",
     api: "https://openapi.alipay.com/gateway.do",
-    mobile_web: "on",
+    mobile_web: "off",
   },
   wechatpay: {
     merchant_id: "text",

@@ -116,8 +116,7 @@ pub(super) fn config(
     let secrets = decrypt(source, master)
         .ok_or("secrets: cannot be decrypted with this node's master key. Install the cluster's key")?;
     if source.kind == "alipay" {
-        // Mobile web payments default to on for a stored account, whose settings may override this below. In a
-        // configuration file they default to off, because older accounts may lack Alipay's contract for them.
+        // An account from before release 0.5 may omit the setting, which then meant on.
         value["mobile_web"] = json!(true);
     }
     let mut keys = BTreeMap::new();

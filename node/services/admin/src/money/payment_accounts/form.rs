@@ -138,9 +138,12 @@ fn new_account(admin: &Admin, name: String, organiser: String, kind: String) -> 
         return Err(Problem::bad_request(reason));
     }
     let organiser = if kind == stored::PLATFORM { String::new() } else { organiser };
+    // Mobile web payments need their own contract. An older account without the setting has them on.
+    let settings = if kind == "alipay" { json!({ "mobile_web": "false" }).to_string() } else { String::new() };
     Ok(PutPaymentAccount {
         name,
         organiser,
+        settings,
         kind,
         public_url: admin.console_url(""),
         is_active: true,
