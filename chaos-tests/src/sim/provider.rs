@@ -111,7 +111,7 @@ pub fn config() -> PaymentConfig {
         secret: SECRET.into(),
         ..ProviderConfig::default()
     };
-    PaymentConfig { providers: vec![provider], ..PaymentConfig::default() }
+    PaymentConfig { providers: vec![provider], allow_test_payments: true, ..PaymentConfig::default() }
 }
 
 impl Provider {

@@ -306,6 +306,10 @@ impl Config {
         self.has_loopback_peers() && is_loopback(&node.partner_address) && is_loopback(&node.http_address)
     }
 
+    pub(crate) fn has_remote_partners(&self) -> bool {
+        !is_loopback(&self.node.partner_address)
+    }
+
     /// Returns whether keys would cross the network as plain text although the operator has not chosen that.
     pub(crate) fn lacks_tls(&self) -> bool {
         !self.tls.is_on() && !self.tls.allow_plaintext && !self.is_loopback_only()

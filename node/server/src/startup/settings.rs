@@ -93,6 +93,7 @@ pub(super) fn engine_settings(config: &Config, seed: u64, breakers: &Breakers) -
             drain: DRAIN_TIMEOUT,
             providers: Providers::with_breakers(&config.payment, breakers)
                 .allowing(config.notifications.allow_private.clone())
+                .for_partners(config.has_remote_partners())
                 .for_shop(&config.shop.public_url, config.payment.allow_test_payments),
             captchas: Captchas::open(&config.access.captchas, breakers)?,
             wallets: Arc::new(Wallets::open(&config.wallet)?),

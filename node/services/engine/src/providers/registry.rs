@@ -42,6 +42,7 @@ pub struct Providers {
     pub(super) misaddressed: Arc<Misaddressed>,
     unsettled: Arc<Unsettled>,
     pub(super) has_public_shop: bool,
+    pub(super) has_remote_partners: bool,
     pub(super) allows_test_payments: bool,
 }
 

@@ -1,5 +1,5 @@
 //! Keeps test money from buying real tickets. An account in test mode is *barred* from a real event as soon as a shop
-//! with a public URL could sell it, unless the operator allows test payments. Conversely, a test event offers no
+//! with a public URL, or a partner on another machine, could sell it, unless the operator allows test payments. Conversely, a test event offers no
 //! account that takes real money.
 
 use std::sync::Arc;
@@ -30,6 +30,12 @@ impl Providers {
         self
     }
 
+    /// Sets whether other machines can reach this node's partner API.
+    pub fn for_partners(mut self, are_remote: bool) -> Providers {
+        self.has_remote_partners = are_remote;
+        self
+    }
+
     /// Returns the accounts that buyers can choose now. An event in test mode keeps its live accounts for later.
     pub fn offered_by(&self, sale: SaleId) -> Vec<Arc<Provider>> {
         let mut providers = self.of_event(sale);
@@ -53,7 +59,8 @@ impl Providers {
         let (map, router) = (self.map(), self.router());
         let shops = router.as_ref().and_then(|it| it.shops());
         map.sales.get(&sale.0).is_some_and(|event| {
-            !event.test_mode && (self.has_public_shop || shops.is_some_and(|it| it.has_public(&event.organiser)))
+            let has_public_shop = self.has_public_shop || shops.is_some_and(|it| it.has_public(&event.organiser));
+            !event.test_mode && (has_public_shop || self.has_remote_partners)
         })
     }
 
