@@ -654,6 +654,7 @@ console-detail-terms-skip-slot = the visit starts outside its slot, or has no st
 console-detail-terms-skip-time = it is not valid at this time
 console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
+console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
 console-detail-terms-step = { $price } is not a multiple of `step`, which is { $step }
 console-detail-terms-tiers = two refund tiers end at the same time
 console-detail-terms-time = { $type } is not on sale at that time

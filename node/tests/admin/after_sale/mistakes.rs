@@ -42,6 +42,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     let fee = "step = 0.05\nfee = { name = 'Booking', amount = 1.51 }";
     let unrounded_fee = format!("{PRICES}{fee}");
     assert_warns(prices, &unrounded_fee, "charged as it is written");
+    let unrounded_rule = format!("{PRICES}step = 0.05\nrule = {{ id = 'odd', kind = 'amount', off = 1.51 }}");
+    assert_reported(prices, &unrounded_rule, false, "must be multiples of `step`");
     let early_entry = entry.replace("2092", "2089");
     assert_warns(policy, &early_entry, "before the event starts");
     assert_warns(policy, "entry.doors = 'north, south'", "several entries");

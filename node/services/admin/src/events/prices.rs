@@ -62,6 +62,13 @@ impl Admin {
     pub(super) async fn check_list(&self, caller: &Operator, event_id: u64, list: &List) -> Answer<()> {
         self.require_level(list.level())?;
         self.check_codes_preserved(event_id, list).await?;
+        // Such an amount switches the whole list to the simple calculation, which only an event that has it may keep.
+        if !list.terms.is_corrected() && list.has_off_step_amount() {
+            let current = self.query(event_id, |sale, _| sale.price_list()).await?;
+            if current.is_none_or(|(_, it)| it.list.terms.is_corrected()) {
+                return Err(Problem::bad_request(onsale_units::message!("terms.off_step")).into());
+            }
+        }
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(list)?;
         }
