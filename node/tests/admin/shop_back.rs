@@ -44,7 +44,7 @@ fn earlier_choice_of_another_date_can_be_restored() {
     let event = format!("/v1/events/{id}");
     node.call_ok("PATCH", &event, r#"{"starts_at": "2099-01-01"}"#);
     node.put(&format!("{event}/prices"), PRICES);
-    node.put(&format!("{event}/policy"), "returns.exchange = { before = '2 h' }");
+    node.put(&format!("{event}/policy"), "returns = { refund_tiers = [], exchange = { before = '2 h' } }");
     let series = node.post(&format!("{event}/series"), r#"{"every": "day", "count": 2}"#);
     let other = &series["performances"][1]["event_id"];
     for date in [&id, other] {

@@ -76,7 +76,7 @@ async fn set_policy(call: Call) -> Response {
     let (event_id, key, file) = (call.event_id()?, call.key, call.body.clone());
     let caller = call.caller()?;
     onsale_api::price_list::check_uploaded_policy(&file)?;
-    call.reply(move |admin| async move { admin.set_policy(&caller, event_id, key, &file).await }).await
+    call.reply(move |admin| async move { admin.upload_policy(&caller, event_id, key, &file).await }).await
 }
 
 async fn policy(call: Call) -> Response {

@@ -47,6 +47,7 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     let early_entry = entry.replace("2092", "2089");
     assert_warns(policy, &early_entry, "before the event starts");
     assert_warns(policy, "entry.doors = 'north, south'", "several entries");
+    assert_reported(policy, "returns.exchange.before = 0", false, "would end all refunds");
     assert_warns(policy, "# No rules", "the policy is empty");
 
     let expired_key = "keys add --role sre --until 2020-01-01T00:00Z";

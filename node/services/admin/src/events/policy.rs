@@ -47,6 +47,27 @@ impl Admin {
         Ok(responses::PolicyFile { source })
     }
 
+    /// Works like `set_policy` for a file that somebody wrote. Allowing exchanges must not end refunds by omission.
+    pub async fn upload_policy(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        file: &[u8],
+    ) -> Answer<responses::Applied> {
+        let text = price_list::policy_text(file)?;
+        let lists = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
+        let has_refunds = |sale: &onsale_domain::Sale, _: u64| {
+            sale.policy().returns.as_ref().is_none_or(|it| !it.refund_tiers.is_empty())
+        };
+        if lists("exchange") && !lists("refund_tiers") && self.query(event_id, has_refunds).await? {
+            let reason = "returns: has `exchange` but no `refund_tiers`, which would end all refunds. Add the tiers, or \
+                 `refund_tiers = []` for none";
+            return Err(Problem::bad_request(reason).into());
+        }
+        self.set_policy(caller, event_id, key, file).await
+    }
+
     pub async fn set_policy(
         &self,
         caller: &Operator,
