@@ -70,6 +70,12 @@ fn series_leaves_test_mode_once_and_without_its_test_data() {
     let [used, unused] = [OPERA; 2].map(|organiser| node.add_event(organiser));
     node.fill_lobby(used, ROOM);
     node.post(&format!("/v1/events/{unused}/queue"), ROOM);
+    // Imported tickets may be real, so they are not deleted unasked.
+    let path = format!("/v1/events/{}", node.add_event(OPERA));
+    node.put(&format!("{path}/prices"), PRICES);
+    node.post(&format!("{path}/imports?kind=guests"), "Name\nAda\n");
+    let refused = node.call("POST", &format!("{path}/leave-test-mode"), "").text();
+    assert!(refused.contains("would delete imported tickets"), "{refused}");
     for id in [used, unused] {
         node.post(&format!("/v1/events/{id}/leave-test-mode"), "");
     }

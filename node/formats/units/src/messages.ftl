@@ -489,6 +489,7 @@ console-detail-setup-codes = the copy counts the uses of promo codes separately,
 console-detail-setup-hall = the new dates take place at { $venue }, like the date whose hall they copy
 console-detail-setup-opening = the sales window would have begun already, so the copy stays off sale until you open it
 console-detail-setup-queue = its waiting room will open it
+console-detail-setup-imports = leaving test mode would delete imported tickets. Undo their import or reset the test data, and import them again afterwards
 console-detail-setup-room = the waiting room was used in the test and has been removed. Enable it again if you need one
 console-detail-setup-rooms = waiting rooms are not copied: enable one for each performance that needs it
 console-detail-setup-slots = the copy would sell the same time slots again. Give the original a start, and the copy another one

@@ -2,7 +2,9 @@
 
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operation::Answer;
+use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_engine::archive::ArchiveSummary;
@@ -12,13 +14,24 @@ use onsale_proto::log::v1::map_change::Change;
 use crate::Admin;
 use crate::refusals::internal;
 
+/// Imported tickets may be real ones, which their holders would find invalid at the door.
+fn has_imported_tickets(sale: &Sale) -> bool {
+    sale.orders().any(|it| sale.is_imported(it.id) && sale.tickets(it.id).is_ok_and(|tickets| !tickets.is_empty()))
+}
+
 impl Admin {
     /// Deletes everything that was sold in test mode, and leaves the event off sale. A real event is left alone.
     pub async fn leave_test_mode(&self, event_id: u64) -> Answer<LeftTestMode> {
         self.require_created(event_id).await?;
         let _guard = self.event_locks.lock(event_id).await;
-        let read = self.query(event_id, |sale, _| (sale.rules().test_mode, sale.has_used_room()));
-        let (changed, has_used_room) = read.await?;
+        let read = self.query(event_id, |sale, _| {
+            let test_mode = sale.rules().test_mode;
+            (test_mode, sale.has_used_room(), test_mode && has_imported_tickets(sale))
+        });
+        let (changed, has_used_room, loses_imports) = read.await?;
+        if loses_imports {
+            return Err(Problem::new(Reason::Conflict, onsale_units::message!("setup.imports")).into());
+        }
         let mut warnings = Vec::new();
         if changed {
             let reason = "the operating system provides no randomness";

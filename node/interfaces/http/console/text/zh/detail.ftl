@@ -435,6 +435,7 @@ console-detail-setup-codes = 副本单独统计优惠码的使用次数，因此
 console-detail-setup-hall = 新场次与所复制的场次使用同一场地，因此在 { $venue } 举行。
 console-detail-setup-opening = 顺延后的开售时间已过，因此副本需手动开售
 console-detail-setup-queue = 设有等候室的场次将随等候室自动开售
+console-detail-setup-imports = 退出测试模式会删除已导入的门票。请先撤销导入或重置测试数据，退出后再重新导入
 console-detail-setup-room = 等候室在测试中已被使用，现已移除。如有需要，请重新启用
 console-detail-setup-rooms = 等候室不会被复制，请为需要的场次分别启用
 console-detail-setup-slots = 副本会重复销售相同的时段。请为原活动设置开始时间，并为副本选择其他时间
