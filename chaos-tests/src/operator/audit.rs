@@ -1,8 +1,7 @@
 //! Checks the cluster against what was acknowledged to buyers, and against the provider's statement. The checks are the
 //! same for every routine.
 //!
-//! Each step of a purchase is a `Fact`: it did not happen, it is certain, or a disaster has left it as `Maybe`. A
-//! season ticket `may_be_partial` if a forced takeover could have left it in only some events. Most checks excuse it.
+//! Each step of a purchase is a `Fact`: it did not happen, it is certain, or a disaster has left it as `Maybe`.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -26,7 +25,7 @@ impl Operator {
     pub(super) fn audit(&mut self) -> Result<()> {
         self.fleet.log("audit");
         let (shop, statement) = (self.shop.clone(), self.fleet.provider.statement()?);
-        for purchase in self.purchases().filter(|it| !it.may_be_partial) {
+        for purchase in self.purchases() {
             await_chargeback(&shop, purchase)?;
             resolve_uncertain(&shop, purchase, &statement)?;
             check_tickets(&shop, purchase)?;
@@ -67,24 +66,19 @@ impl Operator {
                 let scan = if index == 0 { purchase.scan } else { Fact::No };
                 let is_right = is_valid == purchase.valid_tickets().any(|it| it == ticket)
                     && (scan == Fact::Maybe || was_used == scan.is_certain());
-                ensure!(
-                    is_right || purchase.may_be_partial,
-                    "the gate answers {refusal:?} to ticket {}: {purchase:?}",
-                    ticket.number
-                );
+                ensure!(is_right, "the gate answers {refusal:?} to ticket {}: {purchase:?}", ticket.number);
             }
             // Count what was checked and what was excused, for the report.
-            let is_checked = purchase.order.is_certain() && !purchase.may_be_partial;
+            let is_checked = purchase.order.is_certain();
             for (label, applies) in [
                 ("checked orders", is_checked),
                 ("checked orders paid at the provider", is_checked && purchase.payment.is_certain()),
                 ("checked season tickets", is_checked && purchase.is_season()),
                 ("checked refunds", is_checked && purchase.refund.is_certain()),
-                ("checked chargebacks", purchase.is_charged_back && !purchase.may_be_partial),
+                ("checked chargebacks", purchase.is_charged_back),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
                 ("excused: orders lost or refunded in the last seconds", !purchase.lost_tickets.is_empty()),
                 ("checked payments that were lost in the last seconds", purchase.is_payment_lost),
-                ("excused: season tickets cut by a forced takeover", purchase.may_be_partial),
             ] {
                 *tally.entry(label.into()).or_default() += usize::from(applies);
             }
@@ -161,21 +155,16 @@ fn check_tickets(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
 
 /// Checks that no seat is in two orders, and that the cluster has sold no others.
 fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
-    let (partial, intact): (Vec<&Purchase>, Vec<&Purchase>) = purchases.iter().partition(|it| it.may_be_partial);
     for event in &shop.events {
         let mut seats = BTreeSet::new();
-        let tickets = intact.iter().flat_map(|it| it.valid_tickets());
+        let tickets = purchases.iter().flat_map(|it| it.valid_tickets());
         for ticket in tickets.filter(|it| it.event == *event) {
             ensure!(seats.insert(&ticket.seat), "a seat has two valid tickets: {ticket:?}");
         }
         let view = shop.http(&format!("/v1/events/{event}?linearizable=true"), None)?;
         let sold = view["seats"]["sold"].as_u64().context("the event has no count of seats")?;
         let count = seats.len();
-        // Each partial season ticket may account for one more seat.
-        ensure!(
-            (count..=count + partial.len()).contains(&(sold as usize)),
-            "event {event} has sold {sold} seats, but buyers have {count}"
-        );
+        ensure!(sold as usize == count, "event {event} has sold {sold} seats, but buyers have {count}");
     }
     Ok(())
 }
@@ -183,7 +172,7 @@ fn check_seats(shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
 /// Checks that the provider keeps the price of each order's valid tickets, and that the ledgers agree.
 fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()> {
     // Sum the ledgers of all events by kind of account.
-    let (mut accounts, mut movements) = (BTreeMap::<String, i64>::new(), String::new());
+    let mut accounts = BTreeMap::<String, i64>::new();
     for event in &shop.events {
         let path = format!("/v1/events/{event}/ledger");
         let ledger: Value = fleet.network.get(fleet.members[0], &path)?;
@@ -193,32 +182,22 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
             let (kind, amount) = kind.zip(row["amount"].as_i64()).context("a balance is unreadable")?;
             *accounts.entry(kind.into()).or_default() += amount;
         }
-        movements += &fleet.network.send(fleet.members[0], &format!("{path}/movements"), None)?;
     }
     // Compute how much the provider and the partner's shop should have collected.
     let statement = fleet.provider.statement()?;
-    let mut at_provider: i64 = statement.iter().map(|row| row.amount - row.fee).sum();
+    let at_provider: i64 = statement.iter().map(|row| row.amount - row.fee).sum();
     let mut at_shop = 0;
     for purchase in purchases {
         let name = purchase.reference();
         let rows = statement.iter().filter(|row| row.payment == name);
-        if purchase.may_be_partial {
-            // The ledger may not know this money, which operators then reconcile by hand. Expect only the rows that a
-            // late webhook has added to its movements.
-            let unknown = rows.filter(|row| !movements.contains(&format!("{:?}", row.reference)));
-            at_provider -= unknown.map(|row| row.amount - row.fee).sum::<i64>();
-        } else if purchase.payment == Fact::No && !purchase.is_payment_lost {
+        if purchase.payment == Fact::No && !purchase.is_payment_lost {
             at_shop += purchase.value();
         } else {
             let net: i64 = rows.map(|row| row.amount).sum();
             ensure!(net == purchase.value(), "the provider keeps {net} for {purchase:?}");
         }
     }
-    let mut expected = vec![("provider", at_provider), ("refunds_due", 0)];
-    if !purchases.iter().any(|it| it.may_be_partial) {
-        expected.extend([("partner", at_shop), ("seasons", 0)]);
-    }
-    for (account, amount) in expected {
+    for (account, amount) in [("provider", at_provider), ("refunds_due", 0), ("partner", at_shop), ("seasons", 0)] {
         ensure!(
             accounts.get(account).unwrap_or(&0) == &amount,
             "the account {account} should have {amount}: {accounts:?}"

@@ -168,9 +168,9 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
     Ok(())
 }
 
-/// Returns the newest certain, complete order that has been neither refunded nor scanned.
+/// Returns the newest certain order that has been neither refunded nor scanned.
 fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
-    let mut sold = purchases.iter_mut().filter(|it| it.order.is_certain() && !it.may_be_partial);
+    let mut sold = purchases.iter_mut().filter(|it| it.order.is_certain());
     sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No && !it.is_charged_back)
 }
 

@@ -234,9 +234,6 @@ impl Operator {
         self.fleet.members = survivors;
         for purchase in self.purchases() {
             purchase.allow_loss_from(complete_ms);
-            // An uncertain season ticket may survive in only some of its events, so its buyer no longer pays for it.
-            purchase.may_be_partial |= purchase.is_season() && purchase.is_uncertain();
-            purchase.payment_page.take_if(|_| purchase.may_be_partial);
         }
         Ok(lost)
     }

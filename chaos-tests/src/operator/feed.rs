@@ -31,7 +31,7 @@ impl Feed {
             }
             Ok(page.caught_up.then_some(()).context("it has more pages"))
         })?;
-        for purchase in purchases.iter().filter(|it| it.order.is_certain() && !it.may_be_partial) {
+        for purchase in purchases.iter().filter(|it| it.order.is_certain()) {
             for &event in &purchase.events {
                 ensure!(
                     self.orders.contains(&(event, purchase.id_bytes())),

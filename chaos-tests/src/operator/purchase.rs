@@ -32,8 +32,6 @@ pub struct Purchase {
     pub lost_tickets: Vec<Ticket>,
     /// Whether a disaster lost the start of the payment, so that only the provider has a record of it.
     pub is_payment_lost: bool,
-    /// Whether a forced takeover interrupted this season ticket, which may then exist in only some of its events.
-    pub may_be_partial: bool,
 }
 
 /// Whether something has happened.
