@@ -63,6 +63,8 @@ pub struct Card {
     pub number_generation: u16,
     pub period: Period,
     pub status: CardStatus,
+    /// Its renewal is valid already, and has its allowance of member tickets.
+    pub is_superseded: bool,
     pub can_renew: bool,
     /// The buyer's contact, or the recipient's after a gift.
     pub contact: Option<Arc<Envelope>>,
@@ -98,7 +100,7 @@ stored!(Record: period [870: 1 ended_on] is_ended renewed_by);
 stored!(CardChange: order place period is_ended);
 stored!(Redating: order place before after);
 stored!(CardStatus: 1 Active, 2 Upcoming, 3 Expired, 4 Ended, 5 Suspended);
-stored!(Card: key order number generation number_generation period status can_renew contact holder);
+stored!(Card: key order number generation number_generation period status [724: 1 is_superseded] can_renew contact holder);
 stored!(CardSelection: 1 Contacts { numbers }, 2 Code { text }, 3 Words { text });
 stored!(PlanCards: plan is_test is_on_sale today cards refusal);
 
@@ -185,6 +187,7 @@ impl Sale {
                 period.last.saturating_sub(today) < RENEWAL_DAYS.min(months.saturating_mul(10))
             }
         };
+        let renewal = renewed_by.filter(|it| self.exchange_family(*it).into_iter().any(|it| self.is_paid(it)));
         Some(Card {
             key: hash_key((self.first_order(order), number.place).to_bytes()) as u64,
             order,
@@ -193,9 +196,10 @@ impl Sale {
             number_generation: self.number_generation(number),
             period,
             status,
-            can_renew: is_due
-                && matches!(status, CardStatus::Active | CardStatus::Expired)
-                && !renewed_by.is_some_and(|it| self.exchange_family(it).into_iter().any(|it| self.is_paid(it))),
+            is_superseded: renewal
+                .and_then(|it| self.card_record(it, WHOLE_ORDER))
+                .is_some_and(|it| it.period.first <= today),
+            can_renew: is_due && matches!(status, CardStatus::Active | CardStatus::Expired) && renewal.is_none(),
             contact: self.vault.envelope(self.card_contact(ticket)).cloned(),
             holder: self.holder(number).cloned(),
         })

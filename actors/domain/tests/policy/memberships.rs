@@ -75,6 +75,7 @@ fn renewal_keeps_the_days_that_were_left_once() {
     for order in [stranger, further] {
         assert_eq!(card(shop, order).period, month.period_from(old.first + 25));
     }
+    assert_eq!([first, renewal].map(|it| card(shop, it).is_superseded), [true, false]);
     shop.now_ms += 7 * DAY_MS;
     assert_eq!([first, renewal].map(|it| card(shop, it).status), [CardStatus::Expired, CardStatus::Active]);
 }

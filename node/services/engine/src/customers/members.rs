@@ -190,9 +190,13 @@ fn members_of(cards: &Cards, is_test: bool) -> Vec<Member> {
                 cards: BTreeSet::new(),
                 tickets_max: 0,
             });
-            if member.cards.len() < CARDS_MAX && member.cards.insert(card.key) {
+            if member.cards.len() < CARDS_MAX && member.cards.insert(card.key) && !card.is_superseded {
                 member.tickets_max += u32::from(found.plan.tickets_per_event);
             }
+        }
+        // A renewed card counts by itself if its renewal is not among these.
+        if let Some(member) = members.get_mut(&class.as_str().to_ascii_lowercase()).filter(|it| it.tickets_max == 0) {
+            member.tickets_max = found.plan.tickets_per_event.into();
         }
     }
     members.into_values().collect()
