@@ -87,7 +87,8 @@ test("a day ticket becomes a pass, keeps its parking, and gets camping later", a
     names.map((name) => `[[section]]\nname = "${name}"\nplaces = 50\n`).join(""),
     'currency = "EUR"\ntype = { id = "adult" }\nprices = { Saturday = 50, Sunday = 50, Weekend = 80, Parking = 5, Camping = 20 }',
     `pass = { section = "Weekend", includes = ["Saturday", "Sunday"] }
-    addition = [{ section = "Parking" }, { section = "Camping", with = "Weekend" }]`,
+    addition = [{ section = "Parking" }, { section = "Camping", with = "Weekend" }]
+    entry = [{ sections = ["Saturday", "Sunday", "Weekend"] }, { sections = ["Parking", "Camping"] }]`,
   ]);
   const page = await tab(t);
   await go(page, `#/events/${id}/sell`);

@@ -482,7 +482,8 @@ const OTHER_KINDS = {
       plan: "config/plans/festival.toml",
       prices: "config/prices/festival.toml",
       policy: `pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
-        addition = [{ section = "Camping", with = ["Friday", "Weekend"] }]`,
+        addition = [{ section = "Camping", with = ["Friday", "Weekend"] }]
+        entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"] }, { sections = "Camping" }]`,
     },
     tickets: ["Friday, Adult", "Camping, Adult"],
     choice: /^Weekend/,

@@ -45,6 +45,7 @@ const FESTIVAL = {
   policy: `tables = "Terrace"
     pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
     addition = [{ section = "Camping", with = ["Weekend"] }]
+    entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"] }, { sections = "Camping" }]
     batch = [{ sections = "Sunday", from = ${day(9)}T10:00:00Z }]
     groups = { types = "crew", buyers = 2, within = "48 h" }`,
 };
@@ -141,8 +142,10 @@ check(14, "a day ticket shows its own day", async ({ cluster, language, url, tab
     ...FESTIVAL,
     name: `Day tickets (${language})`,
     starts: `${day(20)}T10:11:00Z`,
-    policy: `${FESTIVAL.policy}
-      entry = [{ sections = "Friday" }, { sections = "Saturday", from = ${day(21)}T10:22:00Z, until = ${day(21)}T22:00:00Z }]`,
+    policy: FESTIVAL.policy.replace(
+      /entry = .*/,
+      `entry = [{ sections = "Friday" }, { sections = "Saturday", from = ${day(21)}T10:22:00Z, until = ${day(21)}T22:00:00Z }]`,
+    ),
   });
   const page = await tab({ javaScriptEnabled: false });
   const showsSaturday = async (selector) => assert.match(await page.innerText(selector), /1[12]:22/);

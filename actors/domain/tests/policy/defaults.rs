@@ -15,6 +15,7 @@ fn safe() -> PolicyDefaults {
         refunds_until: RefundEnd::Start,
         waitlist_reserve_ms: Some(60_000),
         shows_season_code: true,
+        refuses_entry_faults: true,
         email: Some(email),
         adds_later_email: None,
         transfer_grace_ms: 3 * DAY_MS,

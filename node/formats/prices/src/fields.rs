@@ -24,6 +24,8 @@ pub fn lowercase_non_ascii(text: &str) -> String {
 /// Errors beyond this count are shortened, so that a file full of errors takes little memory.
 const LONG_ERRORS_MAX: usize = 1_000;
 const WARNINGS_MAX: usize = 20;
+/// What people write between the entries of a list.
+pub(crate) const LIST_SEPARATORS: [char; 7] = [',', ';', '|', '，', '；', '、', '،'];
 
 pub type Value<'i> = Spanned<DeValue<'i>>;
 
@@ -261,7 +263,7 @@ impl<'t> Reader<'t> {
     /// Reads a free-form ID. It warns of separators, because nothing else would detect several IDs in one string.
     pub(crate) fn single_id(&mut self, value: &Value<'_>, advice: &str) -> Option<String> {
         let text = value.get_ref().as_str().unwrap_or_default();
-        if text.contains([',', ';', '|', '，', '；', '、', '،']) {
+        if text.contains(LIST_SEPARATORS) {
             let message = format!("this looks like several entries in one string: {advice}");
             self.warn(value.span(), message);
         }

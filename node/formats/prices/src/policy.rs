@@ -3,6 +3,7 @@
 
 mod defaults;
 mod entry;
+mod entry_faults;
 mod inventory;
 mod line;
 mod money;
@@ -20,6 +21,7 @@ use onsale_units::slot::SlotStart;
 use toml::de::DeTable;
 
 pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end, returnable_group_types};
+pub use self::entry_faults::{EntryFault, entry_faults};
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
@@ -180,6 +182,11 @@ impl Parser<'_> {
             policy.returns.get_or_insert_with(|| self.cx.defaults.full_refund()).never.extend(final_types);
         }
         self.check_sale_starts(fields, &policy);
+        if self.cx.defaults.refuses_entry_faults && self.reader.error_count() == 0 {
+            for fault in entry_faults(&policy) {
+                self.error(0..0, fault.message(&self.cx.sections));
+            }
+        }
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
         let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));
         let codes = referrals.map(|it| format!("the referral code {}", it.code.to_uppercase()));

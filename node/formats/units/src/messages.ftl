@@ -110,6 +110,11 @@ console-detail-duration-days = { $count } days
 console-detail-duration-hours = { $count } h
 console-detail-duration-minutes = { $count } min
 console-detail-duration-seconds = { $count } s
+console-detail-entry-add_on = the add-on "{ $name }" would open the main gate. Give it an entry rule of its own with `doors`, and list the other sections in theirs
+console-detail-entry-copy = the entry rules would turn away valid tickets, or let add-ons open the main gate. Correct them before you copy the event: see Unsafe settings
+console-detail-entry-doors = "{ $doors }" counts as one door, which no gate has. Write a list, like ["north", "south"]
+console-detail-entry-pass = the pass "{ $name }" would be refused on its second day. Give it an entry rule of its own, for example with `times_a_day = 1`
+console-detail-entry-period = an entry rule ends before it starts, so it admits nobody. Correct its `from` or `until`
 console-detail-event-past = { $name } is in the past. Check the year. To record a past event, create it without a date, and then set that
 console-detail-event-unpriced = the event has no prices, so the shop could sell nothing. Set them first
 console-detail-event-holds = cannot delete the event: buyers are holding seats. Try again when their holds have ended
@@ -732,6 +737,8 @@ console-detail-unsafe-cards = these cards enter an event whose places are all ta
 console-detail-unsafe-cards_fix = admit a card only while a place is left
 console-detail-unsafe-empty = the policy has an empty condition, such as doors = [], which allows everything
 console-detail-unsafe-empty_fix = under Prices and rules › Advanced, fill it in, or remove it if you mean to allow everything
+console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a pass on its second day, or an add-on opens the main gate
+console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
 console-detail-unsafe-rate = partners have no rate limit, so one of them can overload a node for all
 console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, to 20,000 calls a second on each node
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration

@@ -46,7 +46,7 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     assert_reported(prices, &unrounded_rule, false, "must be multiples of `step`");
     let early_entry = entry.replace("2092", "2089");
     assert_warns(policy, &early_entry, "before the event starts");
-    assert_warns(policy, "entry.doors = 'north, south'", "several entries");
+    assert_reported(policy, "entry.doors = 'north, south'", false, "one door");
     assert_reported(policy, "returns.exchange.before = 0", false, "would end all refunds");
     assert_warns(policy, "# No rules", "the policy is empty");
 

@@ -4,6 +4,8 @@ use onsale_domain::options::EventOptions;
 use onsale_domain::policy::{Policy, RefundTier, ReturnPolicy};
 use toml::de::DeTable;
 
+use super::entry_faults::entry_faults;
+
 /// Its own default is the behaviour of a sale in which no policy was ever stored.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct PolicyDefaults {
@@ -11,6 +13,8 @@ pub struct PolicyDefaults {
     /// `None`: the waiting list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
     pub shows_season_code: bool,
+    /// Whether a policy with `entry_faults` is refused.
+    pub refuses_entry_faults: bool,
     /// `None`: the event has no mail server.
     pub email: Option<DefaultEmail>,
     /// Whether the first mail server joins a list of `notifications` that omits `buyer_email`. `None` if there is a
@@ -84,6 +88,7 @@ impl PolicyDefaults {
         if returnable_group_types(policy).next().is_some() && omits(&["groups", "returnable"]) {
             self.group_tickets_are_final = false;
         }
+        self.refuses_entry_faults &= entry_faults(policy).is_empty();
         if !options.shows_season_code && omits(&["season_code"]) {
             self.shows_season_code = false;
         }

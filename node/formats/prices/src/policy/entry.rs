@@ -131,7 +131,7 @@ impl Parser<'_> {
 }
 
 /// Returns whether the entries that an earlier rule allows can leave a ticket none for a later rule.
-fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
+pub(super) fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
     let is_on_other_days = (1..later.weekdays).contains(&earlier.weekdays) && earlier.weekdays & later.weekdays == 0;
     (precedes(earlier, later) || is_on_other_days)
         && share_tickets(earlier, later)
@@ -141,7 +141,7 @@ fn uses_up(earlier: &EntryRule, later: &EntryRule) -> bool {
 }
 
 /// Returns whether the end of a night counts towards the daily limit of the next day's rule.
-fn runs_into(night: &EntryRule, next: &EntryRule, offsets: &[(u64, i64)]) -> bool {
+pub(super) fn runs_into(night: &EntryRule, next: &EntryRule, offsets: &[(u64, i64)]) -> bool {
     let day = |at_ms| local_day(at_ms, offsets);
     precedes(night, next)
         && share_tickets(night, next)

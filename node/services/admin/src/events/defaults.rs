@@ -81,6 +81,7 @@ impl Admin {
             group_tickets_are_final: defaults::GROUP_TICKETS_ARE_FINAL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
             shows_season_code: defaults::ONE_SEASON_CODE,
+            refuses_entry_faults: true,
             adds_later_email: email.is_none().then_some(true),
             email,
             transfer_grace_ms: defaults::TRANSFER_GRACE_MS,

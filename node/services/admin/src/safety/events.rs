@@ -133,6 +133,11 @@ impl Admin {
                 Term::LateRefunds | Term::NoReservations => {}
             }
         }
+        if !onsale_prices::policy::entry_faults(&facts.policy).is_empty() {
+            let (kind, risk, remedy) = ("entry_rules".into(), message!("unsafe.entry"), message!("unsafe.entry_fix"));
+            let subject = subject.clone();
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+        }
         // Only its author knows what an empty condition should allow, so no request fixes it.
         if onsale_prices::check_policy_conditions(&facts.policy.source).is_err() {
             let (kind, risk, remedy) =

@@ -105,6 +105,11 @@ console-detail-duration-days = { $count } 天
 console-detail-duration-hours = { $count } 小时
 console-detail-duration-minutes = { $count } 分钟
 console-detail-duration-seconds = { $count } 秒
+console-detail-entry-add_on = 附加项目“{ $name }”将能通过主入口。请为它单独添加带 `doors` 的入场规则，并在其他规则中列出其余区域
+console-detail-entry-copy = 入场规则会拒绝有效门票，或让附加项目通过主入口。请先更正（见“不安全的设置”），再复制活动
+console-detail-entry-doors = “{ $doors }”会被当作一个入口，任何闸口都无法匹配。请写成列表，例如 ["north", "south"]
+console-detail-entry-pass = 通票“{ $name }”第二天将无法入场。请为它单独添加入场规则，例如使用 `times_a_day = 1`
+console-detail-entry-period = 有一条入场规则的结束时间早于开始时间，无人可以入场。请更正其 `from` 或 `until`
 console-detail-event-past = { $name } 已过去，请检查年份。如需录入过去的活动，请先创建不带日期的活动，再设置日期。
 console-detail-event-unpriced = 活动还没有价格，商店无法售票。请先设置价格。
 console-detail-event-holds = 仍有购票者占用座位，请在保留结束后再删除活动。
@@ -648,6 +653,8 @@ console-detail-unsafe-cards = 即使名额已满，这些会员卡仍可入场�
 console-detail-unsafe-cards_fix = 仅在还有名额时允许会员卡入场。
 console-detail-unsafe-empty = 规则中有空条件（例如 doors = []），它会允许所有情况。
 console-detail-unsafe-empty_fix = 请在“价格与规则 › 高级”中填写该条件；如果确实要允许所有情况，请将其删除。
+console-detail-unsafe-entry = 有入场规则会拒绝有效门票（例如第二天的通票），或附加项目可以通过主入口。
+console-detail-unsafe-entry_fix = 请在“产品”或“价格与规则 › 入场”中，让每张通票在其所有日期都能入场，并为每个附加项目设置专用入口。
 console-detail-unsafe-rate = 合作方没有调用频率限制，一个合作方就能使节点过载，影响所有人。
 console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在每个节点上的调用限制为每秒 20,000 次。
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。

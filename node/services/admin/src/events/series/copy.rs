@@ -211,6 +211,9 @@ impl Admin {
             let reason = onsale_units::message!("bank.qr_iban_copy", terms.account.iban);
             return Err(Problem::bad_request(reason).into());
         }
+        if self.has_safe_defaults() && !onsale_prices::policy::entry_faults(&policy).is_empty() {
+            return Err(Problem::bad_request(onsale_units::message!("entry.copy")).into());
+        }
         self.check_copied_destinations(event_id, &policy).await
     }
 
