@@ -80,8 +80,8 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
         }
         Queue::Trust { event, partner, public_key, purpose } => {
             let effect = match (&public_key, purpose) {
-                (Some(_), TrustPurpose::Room) => "its tokens are accepted as passes",
-                (Some(_), TrustPurpose::Enqueue) => "its visitors need one of its tokens to join",
+                (Some(_), Some(TrustPurpose::Room)) => "its tokens are accepted as passes",
+                (Some(_), _) => "its visitors need one of its tokens to join",
                 (None, _) => "its tokens are no longer accepted",
             };
             let body = Trust { partner_id: partner, public_key, purpose };

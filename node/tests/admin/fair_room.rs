@@ -35,3 +35,14 @@ fn room_is_fair_by_default_and_high_demand_needs_a_mail_server() {
     node.put(room["fix"]["path"].as_str().unwrap(), &room["fix"]["body"].to_string());
     wait_for(&node, &unfair, true, json!(0));
 }
+
+#[test]
+fn public_shop_gets_no_room_without_a_mail_server() {
+    let node = TestNode::start_with(|config| {
+        config.notifications.destinations.clear();
+        config.shop.public_url = "https://tickets.example".into();
+    });
+    let event = node.post("/v1/events?name=Real&dedupe=true", crate::admin::HALL)["event_id"].take();
+    let refused = node.call("POST", &format!("/v1/events/{event}/queue"), ROOM);
+    assert!(refused.status == 400 && refused.text().contains("mail server"), "{}", refused.text());
+}

@@ -167,7 +167,7 @@ impl Scenario<'_> {
 
         // Trust the web shop's own waiting room, and buy with a pass that it signed.
         let public = hex(&shop::external_key().verifying_key().to_bytes());
-        let trust = json!({"partner_id": self.web_shop_id, "public_key": public});
+        let trust = json!({"partner_id": self.web_shop_id, "public_key": public, "purpose": "room"});
         let path = format!("/v1/events/{event}/queue/trust");
         let key = self.local.operator_key();
         send(&self.http, key, "PUT", &path, &trust);

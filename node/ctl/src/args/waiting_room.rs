@@ -118,9 +118,9 @@ pub enum Queue {
         /// The partner's Ed25519 public key: 32 bytes in hexadecimal.
         #[arg(long)]
         public_key: Option<String>,
-        /// What the partner's tokens grant.
-        #[arg(long, value_enum, default_value_t)]
-        purpose: TrustPurpose,
+        /// What the partner's tokens grant. Required with --public-key.
+        #[arg(long, value_enum)]
+        purpose: Option<TrustPurpose>,
     },
     /// List the keys that sign passes.
     Keys,

@@ -304,7 +304,7 @@ impl Api {
         purpose: TrustPurpose,
     ) -> anyhow::Result<()> {
         let path = format!("/v1/events/{event}/queue/trust");
-        let body = Trust { partner_id, public_key: Some(hex::encode(public_key)), purpose };
+        let body = Trust { partner_id, public_key: Some(hex::encode(public_key)), purpose: Some(purpose) };
         self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
         Ok(())
     }

@@ -68,6 +68,9 @@ impl Admin {
         if is_high_demand {
             self.require_buyer_sign_in(event_id)?;
         }
+        if room.is_fair {
+            self.require_fair_entry(event_id)?;
+        }
         let error = room_error(&room, self.now_ms(), &self.zone(event_id));
         let open = Command::OpenRoom(Box::new(room.plan(self.seed(event_id, key).await?)));
         let mut applied = explain_room(self.command(event_id, key, open).await, error)?;
@@ -105,6 +108,16 @@ impl Admin {
             return Ok(());
         }
         Err(Problem::bad_request(message!("queue.needs_mail_server")).into())
+    }
+
+    /// Refuses a fair room for a real sale in a public shop that could tell no person from a script.
+    fn require_fair_entry(&self, event_id: u64) -> Answer<()> {
+        let entry = self.event_entry(event_id)?;
+        let is_trial = entry.test_mode || !self.providers().has_any_public_shop();
+        if is_trial || self.dispatcher().sends_sign_ins(&entry.organiser) {
+            return Ok(());
+        }
+        Err(Problem::bad_request(message!("queue.unfair_without_mail")).into())
     }
 
     pub async fn set_room(

@@ -328,16 +328,16 @@ pub struct Trust {
     /// An Ed25519 key, as 32 bytes in hexadecimal. Omit it to stop trusting the partner.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub public_key: Option<String>,
-    #[serde(default)]
-    pub purpose: TrustPurpose,
+    /// Required with `public_key`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub purpose: Option<TrustPurpose>,
 }
 
 /// The purpose of the tokens that a partner signs.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum TrustPurpose {
     /// Tokens are passes from the partner's own waiting room.
-    #[default]
     Room,
     /// Tokens are required to join Onsale's waiting room.
     Enqueue,
@@ -345,12 +345,17 @@ pub enum TrustPurpose {
 
 impl Trust {
     pub fn into_domain(self) -> Result<(u32, Option<pass::Trust>), Problem> {
-        let purpose = match self.purpose {
-            TrustPurpose::Room => pass::Purpose::Room,
-            TrustPurpose::Enqueue => pass::Purpose::Enqueue,
-        };
         let trust = self.public_key.map(|text| {
             let key = hex_field("public_key", &text)?;
+            let purpose = match self.purpose {
+                Some(TrustPurpose::Room) => pass::Purpose::Room,
+                Some(TrustPurpose::Enqueue) => pass::Purpose::Enqueue,
+                None => {
+                    let reason = "purpose: is required with a key. Choose `enqueue` for tokens that let visitors \
+                        join, or `room` for passes that skip the queue";
+                    return Err(Problem::bad_request(reason));
+                }
+            };
             Ok(pass::Trust { key, purpose })
         });
         Ok((self.partner_id, trust.transpose()?))

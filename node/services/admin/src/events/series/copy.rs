@@ -281,7 +281,7 @@ impl Admin {
         }
         let policy = onsale_api::stored_policy::convert(&policy);
         let policy_text = onsale_api::price_list::policy_text(policy.source.as_bytes()).ok();
-        let source = SourceEvent {
+        let mut source = SourceEvent {
             series_id,
             starts_at_ms: event.starts_at_ms.unwrap_or(0),
             has_slots: !policy.inventory.slots.is_empty(),
@@ -299,6 +299,10 @@ impl Admin {
             privacy,
             blocked,
         };
+        // A copy that opened by itself would sell without a queue.
+        if has_room {
+            source.summary.entry.sale_opens_at = None;
+        }
         // These reads belong together only if no revision came between them.
         if self.read(&replica, |sale, _| sale.plan_version()).await? != version {
             return Err(Problem::new(Reason::Busy, onsale_units::message!("revision.outdated")).into());
