@@ -100,3 +100,14 @@ fn server_insists_on_answers_prices_and_a_future_date() {
     assert!(launch.text().contains("has no prices"), "{}", launch.text());
     assert_eq!(node.get(&unpriced)["phase"], "announced");
 }
+
+#[test]
+fn real_event_is_repeated_only_in_a_named_time_zone() {
+    let node = TestNode::start_with(|config| config.http.public_url = "https://office.example".into());
+    let created = node.post("/v1/events?name=Aida&dedupe=true&starts_at=2090-03-01T19:30:00Z", HALL);
+    let path = format!("/v1/events/{}", created["event_id"]);
+    let repeat = || node.call("POST", &format!("{path}/series"), r#"{"every": "week", "count": 2, "dry_run": true}"#);
+    assert!(repeat().text().contains("named time zone"), "{}", repeat().text());
+    node.call_ok("PATCH", &path, r#"{"time_zone": "Etc/UTC"}"#);
+    assert_eq!(repeat().status, 200);
+}

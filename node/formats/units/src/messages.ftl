@@ -504,6 +504,7 @@ console-detail-setup-unreached = the change is saved, but this performance is no
 console-detail-setup-weekdays = the time slots now fall on other weekdays. Check them against your closing days
 console-detail-setup-window = its sales window will open it
 console-detail-setup-zone = the event's time zone is { $zone }, so the start times do not follow daylight saving time
+console-detail-setup-zone_needed = the event's time zone is { $zone }, so its dates would be an hour off after the clocks change. Set a named time zone first, such as Europe/London
 # $name is quoted.
 console-detail-shared-automatic = { $name } needs no promo code, so its limits cannot be shared. Give it a code first
 # $name is quoted.

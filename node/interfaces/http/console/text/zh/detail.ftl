@@ -450,6 +450,7 @@ console-detail-setup-unreached = 修改已保存，但该场次暂无响应，�
 console-detail-setup-weekdays = 各时段对应的星期已改变，请核对闭馆日
 console-detail-setup-window = 已设置售票时段的场次将按时自动开售
 console-detail-setup-zone = 活动的时区是 { $zone }，开始时间不会随夏令时调整
+console-detail-setup-zone_needed = 活动的时区是 { $zone }，夏令时切换后各场次会相差一小时。请先设置具名时区，例如 Asia/Shanghai
 console-detail-shared-automatic = “{ $name }”不需要优惠码，因此无法共享限额。请先为其设置优惠码。
 console-detail-shared-codes = “{ $name }”有生成或导入的优惠码。请在提供该优惠的活动中停止共享，优惠码将保留在该活动中。
 console-detail-shared-copy = 副本沿用系列中“{ $name }”的共享限额，并单独统计使用次数。

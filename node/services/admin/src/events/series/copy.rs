@@ -80,6 +80,9 @@ impl Admin {
         // A fixed offset does not follow daylight saving time, so the copies could start at the wrong local time.
         let zone = original.zone.name();
         if zone == "UTC" || zone.starts_with(['+', '-']) {
+            if self.has_public_url() && !original.summary.entry.test_mode {
+                return Err(Problem::bad_request(onsale_units::message!("setup.zone_needed", zone)).into());
+            }
             original.warnings.push(onsale_units::message!("setup.zone", zone));
         }
         Ok(original)
