@@ -336,6 +336,26 @@ test("a phone names another night's ticket, works in one tab, and wipes itself o
   assert.doesNotMatch(await traces(page), /Ada Example|Salome/);
 });
 
+test("a phone queries a ticket whose section it cannot know, and keeps that scan for its next pairing", async (t) => {
+  const [id, page] = [await rig.node.theatre("Tosca", { starts: inHours(3) }), await tab(t, { key: null })];
+  const { products } = await rig.node.call("GET", `/v1/events/${id}/products`);
+  await rig.node.call(
+    "PUT",
+    `/v1/events/${id}/policy`,
+    `entry.sections = ${JSON.stringify(products.map(({ name }) => name))}`,
+  );
+  const { key_id } = await pair(page, id, "North 1");
+  await offline(page);
+  const [late] = (await rig.node.sell(id, 1)).tickets;
+  assert.match(await scan(page, late.code), /Check the ticket/);
+
+  await rig.node.call("DELETE", `/v1/keys/${key_id}`);
+  await page.context().setOffline(false);
+  await page.getByText("Scans still to upload: 1").waitFor();
+  await pair(page, id, "North 1");
+  await until("the scan is uploaded", async () => (await report(id)).entered === 1);
+});
+
 test("a typed API key can check everybody out, and is not stored beyond the tab", async (t) => {
   const [id, page] = [await theatre("Lulu"), await tab(t, { key: null })];
   const [{ typed_number: number }] = (await rig.node.sell(id, 1, { name: "Ada Example" })).tickets;

@@ -57,11 +57,11 @@ export async function wipe(notice, stores) {
   location.reload();
 }
 
-/** A team member can sign in again, so that phone keeps the scans that it has not uploaded. */
+/** The phone keeps the scans that it has not uploaded, for its next sign-in or pairing. They name nobody. */
 export function endAccess() {
   const count = waiting().length;
-  if (!device.key) return wipe(t("scanner.signed.out"), count ? ["device", "list"] : undefined);
-  return wipe(`${t("scanner.ended")} ${count ? t("scanner.lost", { count }) : ""}`);
+  const ended = count ? t("scanner.ended.waiting", { count }) : t("scanner.ended");
+  return wipe(device.key ? ended : t("scanner.signed.out"), count ? ["device", "list"] : undefined);
 }
 
 /** Uploads all waiting scans. Those that the node refuses stay, and do not hold up the others. */

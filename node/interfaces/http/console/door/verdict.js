@@ -51,13 +51,17 @@ export function listedName(id) {
  * @param {import("./judge.js").Claim} claim
  * @param {Verdict} verdict
  */
-function wording({ text }, { passes, reason, advice, exit, isOffline }) {
+function wording({ text }, { passes, reason, advice, exit, isOffline, ticket }) {
   if (reason === "document_needed") return ["unknown", t("scanner.identify"), detail(advice)];
   // An exit accepts used tickets too, so it must not look or sound like an entry.
   if (passes && exit) return ["out", t("scanner.goodbye"), ""];
   // The event requires ID documents, which only the server can check, so staff compare the name themselves.
   if (passes && isOffline && offlineBundle()?.real_names) {
     return ["unknown", t("scanner.identify"), t("scanner.compare")];
+  }
+  // A code does not say its section, so only staff can see whether a ticket that is not listed yet is valid here.
+  if (passes && isOffline && !byNumber(ticket) && offlineBundle()?.ways.some(({ sections }) => sections.length)) {
+    return ["unknown", t("scanner.unlisted.title"), t("scanner.unlisted")];
   }
   if (passes) return ["yes", t("scanner.enter"), ""];
   if (isOffline && advice === NOT_FOUND) return ["no", t("scanner.stop"), t("scanner.nothing.offline")];
