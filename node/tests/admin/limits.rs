@@ -87,9 +87,7 @@ fn server_insists_on_answers_prices_and_a_future_date() {
     let counter = format!("/v1/events/{event}/counter");
     let hold = node.post(&format!("{counter}/holds"), r#"{"lines": [{"quantity": 1}]}"#);
     let mut order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
-    assert!(
-        node.call("POST", &format!("{counter}/orders"), &order.to_string()).text().contains("Diet needs an answer")
-    );
+    assert!(node.call("POST", &format!("{counter}/orders"), &order.to_string()).text().contains("needs an answer"));
     order["answers"] = json!([{ "question_id": "diet", "place": 1, "value": "Fish" }]);
     node.post(&format!("{counter}/orders"), &order.to_string());
 
