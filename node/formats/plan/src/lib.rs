@@ -82,11 +82,19 @@ pub struct Options {
     pub section_focals: BTreeMap<String, Point>,
     /// The limit on the number of seats, and on the number of rows. Parsing stops as soon as it is exceeded.
     pub seats_max: u32,
+    /// Whether to reject a standing area that names no category, if the plan has several.
+    pub requires_category: bool,
 }
 
 impl Default for Options {
     fn default() -> Self {
-        Options { dedupe: false, stage: None, section_focals: BTreeMap::new(), seats_max: 200_000 }
+        Options {
+            dedupe: false,
+            stage: None,
+            section_focals: BTreeMap::new(),
+            seats_max: 200_000,
+            requires_category: false,
+        }
     }
 }
 

@@ -181,6 +181,10 @@ impl SectionBuilder<'_, '_> {
         };
         let category = match standing.category {
             Some(name) => self.categories.class(name).map(|class| class.category),
+            None if self.options.requires_category && self.categories.list.len() > 1 => {
+                let reason = format!("the standing area names no category. Write [standing {capacity}: CATEGORY]");
+                return Err(invalid(path, reason));
+            }
             None => self.categories.cheapest(),
         };
         let Some(category) = category else {

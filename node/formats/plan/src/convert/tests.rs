@@ -33,6 +33,14 @@ fn read_edited(from: &str, to: &str) -> Result<super::Imported, PlanError> {
 }
 
 #[test]
+fn standing_area_of_a_new_event_must_name_one_of_several_categories() {
+    let strict = Options { requires_category: true, ..Options::default() };
+    let unnamed = PLAN.replace("[standing 70: B]", "[standing 70]");
+    assert!(read(unnamed.as_bytes(), &strict).unwrap_err().to_string().contains("names no category"));
+    assert!(read(unnamed.as_bytes(), &Options::default()).is_ok() && read(PLAN.as_bytes(), &strict).is_ok());
+}
+
+#[test]
 fn a_plan_becomes_sections_rows_and_seats() {
     let imported = imported();
     let SectionPlan::Seated { focal_x, focal_y, rows } = &imported.venue.sections[0] else {

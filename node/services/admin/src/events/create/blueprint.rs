@@ -40,6 +40,7 @@ impl Blueprint {
         let options = Options {
             dedupe: event.dedupe,
             stage: event.stage.as_deref().map(StageChoice::from),
+            requires_category: true,
             ..Options::default()
         };
         let mut imported = onsale_plan::read(&event.plan, &options).map_err(invalid_plan)?;
