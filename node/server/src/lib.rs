@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! commands ── startup ──┬── services   the selling engine, on injected components; the simulation starts it too
+//!     │                 ├── founding   refuses to create a cluster that nobody asked for
 //!     │                 ├── joining    joins a cluster, or creates the first operator key
 //!     │                 ├── https      serves the public ports, with certificates from ACME
 //!     │                 ├── shop       runs the storefront
@@ -13,6 +14,7 @@ pub mod backup_keys;
 pub mod commands;
 pub mod config;
 mod core_dumps;
+mod founding;
 mod https;
 mod joining;
 pub mod services;

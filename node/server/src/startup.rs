@@ -37,8 +37,8 @@ use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
 use self::settings::{admin_settings, engine_settings, founders, problem_settings};
-use crate::commands::new_cluster;
 use crate::config::{Config, TlsConfig};
+use crate::founding;
 use crate::joining;
 use crate::services::Engine;
 use crate::shop::embedded;
@@ -152,7 +152,7 @@ struct Running {
 impl Running {
     async fn start(config: Config, logs: Logs) -> anyhow::Result<Running> {
         // Open the data directory, and start the engine: the sales, the cluster and the partner API.
-        new_cluster::check(&config)?;
+        founding::check(&config)?;
         let dir = config.node.data_dir.display();
         let components = onsale_backup::open_directory(&config.node.data_dir)
             .await
@@ -191,7 +191,7 @@ impl Running {
             going_down: close_streams,
             in_process,
         } = Engine::start(settings, &components, &registry).await?;
-        new_cluster::forget_request(&config.node.data_dir);
+        founding::forget_request(&config.node.data_dir);
         fence::replace_predecessor(&config, &cluster, Arc::clone(&components.halt)).await?;
         let store = store.map(|it| crate::backup_keys::of_node(it, &config.backup, Arc::clone(&router) as _));
         fence::name_witness(&config, &cluster, store.as_ref(), &master_file);

@@ -98,7 +98,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     }
     files::save(old_text.as_deref(), &plan)?;
     if !old.https.enabled {
-        super::new_cluster::request(&Path::new(DATA_DIR).join(&config.node.data_dir))?;
+        crate::founding::request(&Path::new(DATA_DIR).join(&config.node.data_dir))?;
     }
     let missing = start(&plan.text, !plan.changes.is_empty() || has_new_roots == Some(true))?;
     let main = main_hosts(&config)?;
