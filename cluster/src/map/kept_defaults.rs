@@ -16,6 +16,7 @@ const KEPT: &[KeptDefault] = &[
     KeptDefault::UncheckedLinks,
     KeptDefault::UnlimitedEmail,
     KeptDefault::UnlimitedPartners,
+    KeptDefault::BareNumbers,
 ];
 
 impl Map {

@@ -109,3 +109,19 @@ fn real_event_is_repeated_only_in_a_named_time_zone() {
     node.call_ok("PATCH", &path, r#"{"time_zone": "Etc/UTC"}"#);
     assert_eq!(repeat().status, 200);
 }
+
+#[test]
+fn program_at_a_real_door_needs_a_numbers_letters() {
+    let node = TestNode::start_with(|config| config.http.public_url = "https://office.example".into());
+    let event = node.add_event(OPERA);
+    node.put_on_sale(event);
+    let path = format!("/v1/events/{event}");
+    let hold = node.post(&format!("{path}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+    let sold = node.post(&format!("{path}/counter/orders"), &order.to_string());
+    let passes = [json!("1-1"), sold["tickets"][0]["typed_number"].clone()].map(|number| {
+        let scan = json!({ "gate": "north", "number": number });
+        node.post(&format!("{path}/gate/redeem"), &scan.to_string())["passes"].take()
+    });
+    assert_eq!(passes, [false, true]);
+}

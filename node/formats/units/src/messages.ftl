@@ -746,6 +746,8 @@ console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, t
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration
 console-detail-unsafe-metrics = anybody who reaches the console's address can read all sales figures at /metrics
 console-detail-unsafe-metrics_fix = require a key. Give Prometheus one first, or its scrape stops
+console-detail-unsafe-numbers = a door that runs your own program admits a guessed ticket number, such as 1-1
+console-detail-unsafe-numbers_fix = require the five letters from programs too. Have yours send `typed_number` or the barcode first
 console-detail-unsafe-copy = the copy from before the migration has personal data that erasure and retention do not reach
 console-detail-unsafe-copy_fix = delete this directory once you no longer want to go back to the earlier release
 console-detail-unsafe-links = an organiser can make a shared mail server send invitations that lead to any site

@@ -37,7 +37,7 @@ async fn redeem(call: Call) -> Response {
     pairing::check_gates(&call.app.admin, &call.caller()?, [request.gate.as_str()])?;
     // The console, the door page and `onsale gate` mark what a person has typed.
     let is_typed = call.request.query_string() == "typed=true";
-    let typed = request.number.clone().filter(|_| is_typed);
+    let typed = request.number.clone().filter(|_| is_typed || !call.app.admin.accepts_bare_numbers());
     // A code or a wristband shows that the visitor is present. A name or a number would search others' orders.
     let searcher = if request.name.is_some() || request.number.is_some() { Some(call.caller()?) } else { None };
     let response = call.reply(move |admin| async move {

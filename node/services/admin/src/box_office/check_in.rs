@@ -167,7 +167,12 @@ impl Admin {
         Ok(Verdict::refusal(Reason::Rules, message))
     }
 
-    /// Refuses a typed number without letters if it is that of a valid ticket. Programs may omit them.
+    /// Returns whether programs may omit a number's letters: in a trial on loopback, or as an upgrade has kept it.
+    pub fn accepts_bare_numbers(&self) -> bool {
+        self.parts.settings.has_local_console || self.map().keeps(onsale_cluster::map::KeptDefault::BareNumbers)
+    }
+
+    /// Refuses a typed number without letters if it is that of a valid ticket.
     pub async fn bare_number_refusal(&self, event_id: u64, typed: Option<String>) -> Answer<Option<Verdict>> {
         let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else {
             return Ok(None);

@@ -17,13 +17,14 @@ use crate::team::usernames::{self, organiser_of};
 use crate::{Admin, house_box_office};
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
-const DROPPABLE: [(&str, KeptDefault); 6] = [
+const DROPPABLE: [(&str, KeptDefault); 7] = [
     ("open_metrics", KeptDefault::OpenMetrics),
     ("optional_second_factor", KeptDefault::OptionalSecondFactor),
     ("unprotected_sessions", KeptDefault::UnprotectedSessions),
     ("unchecked_links", KeptDefault::UncheckedLinks),
     ("unlimited_email", KeptDefault::UnlimitedEmail),
     ("unlimited_partners", KeptDefault::UnlimitedPartners),
+    ("bare_numbers", KeptDefault::BareNumbers),
 ];
 
 impl Admin {
@@ -49,6 +50,9 @@ impl Admin {
                 }
                 KeptDefault::UnlimitedPartners if settings.partner_calls_per_s == PARTNER_CALLS_PER_S => {
                     (message!("unsafe.rate"), message!("unsafe.rate_fix"))
+                }
+                KeptDefault::BareNumbers if !settings.has_local_console => {
+                    (message!("unsafe.numbers"), message!("unsafe.numbers_fix"))
                 }
                 KeptDefault::UnprotectedSessions if !settings.has_local_console => {
                     (message!("unsafe.sessions"), message!("unsafe.sessions_fix"))

@@ -662,6 +662,8 @@ console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在�
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。
 console-detail-unsafe-metrics = 任何能访问控制台地址的人都可以通过 /metrics 读取全部销售数据。
 console-detail-unsafe-metrics_fix = 要求提供密钥。请先为 Prometheus 配置密钥，否则抓取会中断。
+console-detail-unsafe-numbers = 使用自有程序的入口会放行猜出的票号，例如 1-1。
+console-detail-unsafe-numbers_fix = 对程序也要求五个校验字母。请先让您的程序发送 `typed_number` 或条码。
 console-detail-unsafe-copy = 迁移前的副本含有个人数据，删除请求和保留期限对其不起作用。
 console-detail-unsafe-copy_fix = 确定不再回退到旧版本后，请删除此目录。
 console-detail-unsafe-links = 主办方可以让共用的邮件服务器发送指向任意网站的邀请。
