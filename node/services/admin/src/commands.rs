@@ -99,6 +99,12 @@ impl Admin {
         self.command_as(operator, event_id, key, command).await
     }
 
+    /// Returns a UUIDv7, for a command that the node sends by itself.
+    pub(crate) fn fresh_key(&self) -> anyhow::Result<IdempotencyKey> {
+        let unique = u64::from_le_bytes(onsale_auth::secret::random()?) >> 2;
+        Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(unique)))
+    }
+
     /// Cancels an order on behalf of the partner that sold it.
     pub async fn cancel_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<responses::Applied> {
         let sold = self.leading_replica(event_id)?.order(order).await;

@@ -10,7 +10,6 @@ use onsale_domain::ids::OrderId;
 use tokio::time::{sleep, timeout};
 
 use crate::Admin;
-use crate::notifications::dispatcher::new_key;
 
 const POLL_INTERVAL: Duration = Duration::from_secs(15);
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -34,7 +33,7 @@ impl Admin {
                 let charges = timeout(READ_TIMEOUT, read).await.ok().and_then(Result::ok);
                 for (order, charge) in charges.unwrap_or_default() {
                     // The next round repeats what fails.
-                    if let Ok(key) = new_key(self.now_ms())
+                    if let Ok(key) = self.fresh_key()
                         && Box::pin(self.refund_charge(event_id, key, order.0, charge.clone())).await.is_ok()
                     {
                         tracing::info!(event = event_id, ?charge, "refunding a payment that matches no order");

@@ -8,7 +8,6 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::Reason;
-use onsale_auth::secret::random;
 use onsale_backup::gap::TAKEOVER_GAP_FILE;
 use onsale_backup::generations::Lineage;
 use onsale_backup::lost_tail::{LostChanges, LostTail};
@@ -16,7 +15,7 @@ use onsale_cluster::map::{SaleState, add_recovery_notes};
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use onsale_domain::command::Command;
-use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_domain::ids::SaleId;
 use onsale_domain::{Sale, SaleImage};
 use onsale_proto::log::v1::map_change::Change;
 use onsale_proto::log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryNote};
@@ -197,12 +196,6 @@ impl Admin {
         let (tail, map, since_ms) = (Arc::clone(tail), self.map(), recovery.complete_until_ms);
         let path = blocking(move || tail.write_gap_file(&service.data_dir, &map, since_ms)).await??;
         Ok(note(format!("node {} has written {}", self.parts.cluster.node_id(), path.display())))
-    }
-
-    /// Returns a UUIDv7.
-    fn fresh_key(&self) -> anyhow::Result<IdempotencyKey> {
-        let unique = u64::from_le_bytes(random()?) >> 2;
-        Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(unique)))
     }
 }
 
