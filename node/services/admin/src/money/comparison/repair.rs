@@ -25,6 +25,8 @@ use crate::Admin;
 const BATCH: usize = 200;
 /// The charges that are repaired at once.
 const CONCURRENCY: usize = 32;
+/// A refund stops at its third failure, and each failure can uncover more gaps.
+const ROUNDS_MAX: usize = 4;
 
 /// What a comparison may repair.
 #[derive(PartialEq, Eq)]
@@ -125,27 +127,52 @@ impl Admin {
         if cases.is_empty() {
             return Ok(());
         }
-        let mut repairs = Vec::new();
-        for case in &cases {
-            repairs.push(self.apply_repairs(event, case.gaps.iter().flat_map(|it| it.commands.clone()).collect()));
+        let orders = Vec::from_iter(cases.iter().map(|it| OrderId(it.payment.order)));
+        let mut commands = Vec::from_iter(cases.iter().map(|it| commands_of(&it.gaps)));
+        let (mut result, mut records) = (Ok(()), Vec::new());
+        for _ in 0..ROUNDS_MAX {
+            let repairs = Vec::from_iter(commands.into_iter().map(|it| self.apply_repairs(event, it)));
+            let mut results = futures::stream::iter(repairs).buffer_unordered(CONCURRENCY);
+            while let Some(next) = results.next().await {
+                result = result.and(next);
+            }
+            records = self.payment_records(event, orders.clone()).await?;
+            commands = self.uncover_gaps(provider, &mut cases, &records);
+            if commands.is_empty() {
+                break;
+            }
         }
-        let mut results = futures::stream::iter(repairs).buffer_unordered(CONCURRENCY);
-        let mut result = Ok(());
-        while let Some(next) = results.next().await {
-            result = result.and(next);
-        }
-
-        let records = self.payment_records(event, Vec::from_iter(cases.iter().map(|it| OrderId(it.payment.order))));
-        for (case, record) in cases.iter().zip(records.await?) {
-            self.sort_gaps(
-                provider,
-                case,
-                charge_record(record.as_ref(), provider, case.charge),
-                result.is_ok(),
-                found,
-            );
+        for (case, record) in cases.iter().zip(&records) {
+            let record = charge_record(record.as_ref(), provider, case.charge);
+            self.sort_gaps(provider, case, record, result.is_ok(), found);
         }
         result
+    }
+
+    /// Adds the gaps that show only once a refund has failed, such as a lost refund for which its charge had no room.
+    /// Returns each such charge's commands.
+    fn uncover_gaps(
+        &self,
+        provider: &Provider,
+        cases: &mut [Case<'_>],
+        records: &[Option<PaymentRecord>],
+    ) -> Vec<Vec<Command<'static>>> {
+        let mut commands = Vec::new();
+        for (case, record) in cases.iter_mut().zip(records) {
+            if case.gaps.iter().all(|it| it.kind != Kind::FailedRefund) {
+                continue;
+            }
+            let record = charge_record(record.as_ref(), provider, case.charge);
+            let gaps = self.providers().gaps(provider, (case.status, case.charge), record).unwrap_or_default();
+            commands.extend((!gaps.is_empty()).then(|| commands_of(&gaps)));
+            for gap in gaps {
+                if case.gaps.iter().all(|it| (it.kind, it.money) != (gap.kind, gap.money)) {
+                    case.unrequested += if gap.is_unrequested_refund(record) { gap.money.amount } else { 0 };
+                    case.gaps.push(gap);
+                }
+            }
+        }
+        commands
     }
 
     /// Returns a charge's gaps, if it has any and this account may repair them.
@@ -269,6 +296,10 @@ impl Admin {
             self.update_comparison(provider.name.as_str(), |it, _| state::replace(it, &Default::default(), &found));
         let _stored = add.await;
     }
+}
+
+fn commands_of(gaps: &[Gap]) -> Vec<Command<'static>> {
+    gaps.iter().flat_map(|it| it.commands.clone()).collect()
 }
 
 /// Returns the timestamp with which an event's ID begins. Its last 11 bits are random.
