@@ -93,7 +93,9 @@ fn server_insists_on_answers_prices_and_a_future_date() {
 
     let past = node.call("POST", "/v1/events?name=Typo&dedupe=true&starts_at=2020-05-01T19:00:00Z", HALL);
     assert!(past.status == 400 && past.text().contains("is in the past"), "{}", past.text());
-    let unpriced = format!("/v1/events/{}", node.add_event(OPERA));
+    let unpriced = node.post("/v1/events?name=Run&dedupe=true&starts_at=2090-05-01T19:00:00Z", HALL);
+    let unpriced = format!("/v1/events/{}", unpriced["event_id"]);
+    node.post(&format!("{unpriced}/series"), r#"{"every": "day", "count": 2}"#);
     let launch = node.call("PATCH", &format!("{unpriced}/series"), r#"{"published": true, "state": "open"}"#);
     assert!(launch.text().contains("has no prices"), "{}", launch.text());
     assert_eq!(node.get(&unpriced)["phase"], "announced");
