@@ -9,7 +9,7 @@
 //! memory       runs the actors with unreliable relays, and restores them from different points
 //! ```
 
-mod bank;
+pub(crate) mod bank;
 mod customers;
 pub(crate) mod draw;
 pub(crate) mod fixture;

@@ -1,13 +1,16 @@
 //! Writes credits and reversals to the organiser's bank book, and checks that each reaches its order once.
 
-use onsale_domain::Money;
-use onsale_domain::command::{PaymentNote, Service};
-use onsale_domain::ids::OrderId;
+use onsale_domain::command::{Command, PaymentNote, Service};
+use onsale_domain::ids::{HoldId, OrderId};
 use onsale_domain::organiser::bank::{Booking, Share, Transfer};
+use onsale_domain::{Money, Sale};
 
 use super::Actors;
 use super::draw::Draw;
-use super::fixture::REHEARSAL;
+use super::fixture::{self, REHEARSAL};
+
+/// Only a transfer that was reopened keeps its seats for longer than this.
+const WAIT_MS_MAX: u64 = 120_000;
 
 /// Books the price, a part of it, or its reversal, unless the buyer gives the transfer up. An expired one is reopened
 /// first. An event refuses money for an order without a transfer.
@@ -23,6 +26,21 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
     }
     let (order, price) = payment.map_or((OrderId(1), 100), |it| (it.order, it.money.amount));
     book(d, order, d.pick([price, price / 2, -price, -price / 2])?)
+}
+
+/// Returns the holds of reopened transfers that still lack their money. They last ten minutes, which outlives a run.
+pub(crate) fn reopened_holds(sale: &Sale, now_ms: u64) -> Vec<HoldId> {
+    let awaited = sale.bank_transfers().map(|it| it.hold).chain(sale.awaited_basket_parts().map(|(_, hold)| hold));
+    awaited.filter(|id| sale.hold(*id).is_some_and(|it| it.deadline_ms > now_ms + WAIT_MS_MAX)).collect()
+}
+
+pub(crate) fn release_reopened_holds(d: &Draw<'_>) -> Option<()> {
+    for event in fixture::events().filter_map(|it| d.at(it)) {
+        for hold in reopened_holds(event.sale, d.now_ms) {
+            event.send(Command::ReleaseHold { hold })?;
+        }
+    }
+    Some(())
 }
 
 pub(crate) fn book(d: &Draw<'_>, order: OrderId, amount: i64) -> Option<()> {

@@ -23,7 +23,7 @@ use super::simulator::Simulator;
 use super::verdict::Replica;
 use crate::product::draw::{Draw, Workload};
 use crate::product::fixture::{self, ORGANISER};
-use crate::product::{Actors, generators, oracle};
+use crate::product::{Actors, bank, generators, oracle};
 
 const SEED: u64 = 0x7363_7269_7074_0000;
 const SCRIPTS_MAX: usize = 12;
@@ -137,7 +137,10 @@ impl ProductClients {
                 .values()
                 .flat_map(Sale::holds)
                 .any(|hold| Duration::from_millis(hold.deadline_ms.saturating_sub(hold.placed_at_ms)) >= BASKET_MARGIN);
+            let now_ms = START_MS + sim.now.ms();
+            let has_reopened = actors.values().any(|it| !bank::reopened_holds(it, now_ms).is_empty());
             match oracle::unfinished(&actors) {
+                None if has_reopened && sim.elapsed() <= deadline => self.start(sim, bank::release_reopened_holds),
                 None if has_margin => return sim.run_for(BASKET_MARGIN),
                 None => return Ok(()),
                 Some(work) if sim.elapsed() > deadline => return Err(work),
