@@ -11,9 +11,7 @@ const list = (notes) =>
   h(
     "ul",
     {},
-    notes.map(({ text, event_id }) =>
-      h("li", { lang: "en" }, event_id ? link(text, `#/events/${event_id}`) : text),
-    ),
+    notes.map(({ text, event_id }) => h("li", { lang: "en" }, event_id ? link(text, `#/events/${event_id}`) : text)),
   );
 
 /**

@@ -158,16 +158,21 @@ export function panels(onUndo, signal) {
       return recentScans.length ? h("ul", {}, recentScans.map(recentRow)) : mutedText(t("scanner.recent.none"));
     });
     inside.element.hidden = !report;
-    inside.draw(t(link.isOnline ? "scanner.inside" : "scanner.inside.old", { count: report ? report.inside + (report.cards_inside ?? 0) : 0 }), () => [
-      h(
-        "ul",
-        {},
-        report?.areas.map((area) =>
-          h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)),
+    inside.draw(
+      t(link.isOnline ? "scanner.inside" : "scanner.inside.old", {
+        count: report ? report.inside + (report.cards_inside ?? 0) : 0,
+      }),
+      () => [
+        h(
+          "ul",
+          {},
+          report?.areas.map((area) =>
+            h("li", {}, h("span", {}, area.name || t("scanner.area.other")), number(area.inside)),
+          ),
         ),
-      ),
-      Boolean(report?.inside) && checkOutControl(),
-    ]);
+        Boolean(report?.inside) && checkOutControl(),
+      ],
+    );
     conflicts.element.hidden = !found.length;
     conflicts.draw(t("scanner.conflicts", { count: found.length }), () => [
       mutedText(t("scanner.conflicts.hint")),

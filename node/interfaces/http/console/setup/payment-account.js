@@ -132,7 +132,11 @@ function settingField(name, type, platforms, existing) {
   const value = existing?.settings[name];
   const hint = has(`${key}.hint`) ? t(`${key}.hint`) : undefined;
   const plain = { autocapitalize: "off", spellcheck: "false" };
-  const secret = { ...plain, required: !existing && type !== "optional_secret", placeholder: existing && t("accounts.kept") };
+  const secret = {
+    ...plain,
+    required: !existing && type !== "optional_secret",
+    placeholder: existing && t("accounts.kept"),
+  };
   switch (type) {
     case "secret":
     case "optional_secret":

@@ -62,8 +62,7 @@ impl Admin {
         let is_payments_account = own == name || collectors.iter().any(|it| it == name);
         // Another account may report only if neither it nor the payment's account belongs to an organiser. An organiser
         // can connect one merchant twice. Each charge would then be reported twice, and refunded as a duplicate.
-        let involves_organiser_account =
-            [own.as_str(), name].iter().any(|it| map.payment_accounts.contains_key(*it));
+        let involves_organiser_account = [own.as_str(), name].iter().any(|it| map.payment_accounts.contains_key(*it));
         Ok(is_payments_account || may_collect && !involves_organiser_account)
     }
 }
