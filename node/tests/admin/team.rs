@@ -269,6 +269,7 @@ fn shared_mail_server_sends_no_link_to_a_site_that_an_organiser_chose() {
     let [(_, owner), _] = [OPERA, CIRCUS].map(|it| node.add_key(json!({ "role": "organiser", "organiser": it })));
     let invitation = invite(&node, &owner, "a@opera.example", &["scanner"]).json();
     assert!(invitation["email_error"].to_string().contains("http.public_url"), "{invitation}");
+    assert_eq!(invite(&node, node.local.operator_key(), "c@opera.example", &["scanner"]).json()["emailed"], true);
 
     let staff = json!({ "email": "ops@example.org", "roles": ["sre"], "console_url": "https://inviter.example" });
     node.post("/v1/team", &staff.to_string());

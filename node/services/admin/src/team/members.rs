@@ -157,7 +157,7 @@ impl Admin {
         {
             return Err(Problem::rejected(Rejection::KeyReused).into());
         }
-        let link = self.send_link(&key, Some(caller), &request.language);
+        let link = self.send_link(&key, Some(caller), request.console_url.trim(), &request.language);
         Ok((key.partner, link.await?))
     }
 
@@ -217,7 +217,7 @@ impl Admin {
         }
         self.ensure_signing_key().await?;
         self.replace_key(&before, &after).await?;
-        let link = self.send_link(&after, Some(caller), &request.language);
+        let link = self.send_link(&after, Some(caller), request.console_url.trim(), &request.language);
         Ok(link.await?)
     }
 
@@ -286,10 +286,12 @@ impl Admin {
     }
 
     /// Creates a member's link, and emails it if possible. Without a caller, the member has asked for it.
+    /// `console_url` is the one in the caller's request, which the member's key already has, or is empty.
     pub(crate) async fn send_link(
         &self,
         key: &ApiKey,
         caller: Option<&Operator>,
+        console_url: &str,
         language: &str,
     ) -> Result<MemberLink, Problem> {
         let access = key.access.clone().unwrap_or_default();
@@ -303,9 +305,10 @@ impl Admin {
         let token = password_link::sign(&signing, key, expires_ms);
         let link = format!("{}/#{fragment}={token}", self.console_url(&access.console_url));
         let is_throttled = |caller: &Operator| self.link_emails.check(caller.tenant().into(), 1).is_err();
+        let is_operators_url = !console_url.is_empty() && caller.is_some_and(|it| it.organiser.is_none());
         let sent = match self.email_to(key, occasion) {
             None => None,
-            Some(_) if !self.may_email_link(key) => Some(Err(message!("team.link_host"))),
+            Some(_) if !is_operators_url && !self.may_email_link(key) => Some(Err(message!("team.link_host"))),
             Some(_) if caller.is_some_and(is_throttled) => Some(Err("a team can send 200 links an hour".into())),
             Some(mut email) => {
                 (email.language, email.link) = (language.into(), link.clone());

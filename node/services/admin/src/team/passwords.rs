@@ -149,7 +149,7 @@ impl Admin {
     async fn email_link(self: Arc<Self>, key: ApiKey, language: String) {
         let sent = async {
             self.ensure_signing_key().await?;
-            self.send_link(&key, None, &language).await
+            self.send_link(&key, None, "", &language).await
         };
         let reason = match sent.await {
             Ok(link) if link.emailed => return,
