@@ -27,9 +27,9 @@ pub enum Safety {
 }
 
 pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
-    let mut settings = list(client)?;
+    let (mut settings, unread) = list(client)?;
     let Some(Safety::Fix { kind, event, subject }) = verb else {
-        return show(settings);
+        return show(settings, unread);
     };
     let kinds = BTreeSet::from_iter(settings.iter().map(|it| it.kind.clone()));
     settings.retain(|it| {
@@ -42,8 +42,7 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
     // One setting that cannot be fixed must not hold up the others.
     let mut failures = Vec::new();
     for UnsafeSetting { fix, remedy, subject, .. } in &settings {
-        let fix =
-            fix.as_ref().with_context(|| format!("this setting is in the nodes' configuration files: {remedy}"))?;
+        let fix = fix.as_ref().with_context(|| format!("no request can fix this setting: {remedy}"))?;
         if let Err(error) = client.call(&fix.method, &fix.path, &fix.body) {
             failures.push(format!("\n  {subject}: {error:#}"));
         }
@@ -53,15 +52,24 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
     Ok(Output::done(&format!("fixed {}", tables::pluralise(settings.len(), "setting"))))
 }
 
-fn list(client: &Client) -> anyhow::Result<Vec<UnsafeSetting>> {
+/// Also returns the events that cannot be read.
+fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
     let UnsafeSettings { mut settings, events_elsewhere } = client.get("/v1/unsafe-settings")?;
+    let mut unread = Vec::new();
     for event_id in events_elsewhere {
-        settings.extend(client.get::<UnsafeSettings>(&format!("/v1/events/{event_id}/unsafe-settings"))?.settings);
+        // A frozen or unreachable event must not hide the others.
+        match client.get::<UnsafeSettings>(&format!("/v1/events/{event_id}/unsafe-settings")) {
+            Ok(found) => settings.extend(found.settings),
+            Err(error) => {
+                eprintln!("warning: cannot check event {event_id}: {error:#}");
+                unread.push(event_id);
+            }
+        }
     }
-    Ok(settings)
+    Ok((settings, unread))
 }
 
-fn show(mut settings: Vec<UnsafeSetting>) -> anyhow::Result<Output> {
+fn show(mut settings: Vec<UnsafeSetting>, unread: Vec<u64>) -> anyhow::Result<Output> {
     settings.sort_by(|a, b| a.kind.cmp(&b.kind));
     let sections = settings.chunk_by(|a, b| a.kind == b.kind).map(|same| {
         let UnsafeSetting { kind, risk, remedy, fix, .. } = &same[0];
@@ -71,5 +79,5 @@ fn show(mut settings: Vec<UnsafeSetting>) -> anyhow::Result<Output> {
     });
     let text = Vec::from_iter(sections).join("\n\n");
     let text = if text.is_empty() { "no setting is unsafe".to_owned() } else { text };
-    Output::new(&UnsafeSettings { settings, events_elsewhere: Vec::new() }, text)
+    Output::new(&UnsafeSettings { settings, events_elsewhere: unread }, text)
 }
