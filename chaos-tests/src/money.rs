@@ -315,7 +315,7 @@ impl Simulation {
         let outcome = self.apply(command.clone());
         self.log.push((order, command));
         if !matches!(outcome, Outcome::Done(_)) {
-            // A node ignores news without money about a payment that a rewind has lost.
+            // A node ignores a webhook without money about a payment that a rewind has lost.
             let is_lost = self.has_rewinds && self.sale.payment(OrderId(order)).is_none();
             return self.require(is_lost, order, &format!("the answer is {outcome:?}"));
         }

@@ -170,7 +170,7 @@ test("the phone gives the node's verdicts", async (t) => {
     'types = "child"',
     `${any}\nweekdays = "${otherDay}"`,
     `${any}\nfrom = ${inHours(5.5)}`,
-    `until = ${inHours(-5.5)}`,
+    `until = ${inHours(-5.5)}\n[[entry]]\n${any}\ntypes = "child"`,
     `times = 1\n[[entry]]\n${any}\ndoors = "south"`,
     "in_and_out = true",
   ]) {

@@ -6,6 +6,7 @@ mod entry;
 mod entry_faults;
 mod inventory;
 mod line;
+mod lockout;
 mod money;
 mod names;
 mod options;
@@ -22,6 +23,7 @@ use toml::de::DeTable;
 
 pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end, returnable_group_types};
 pub use self::entry_faults::{EntryFault, entry_faults};
+pub use self::lockout::locks_out;
 use self::names::Names;
 pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};

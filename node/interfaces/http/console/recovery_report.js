@@ -22,7 +22,7 @@ export function recoveryReport(report, { may, reload }) {
   const { kind, step, obstacle, decisions, notes } = report;
   const isOpen = decisions.length > 0 && !report.is_acknowledged;
   const acknowledge = action(t("recovery.acknowledge"), (key) =>
-    send("POST", "/v1/recovery/acknowledge", {}, key).then(reload),
+    send("POST", "/v1/recovery/acknowledge", undefined, key).then(reload),
   );
   return panel(
     { title: t(`recovery.kind.${kind}`), icon: "clock", hint: timeElement(report.started_at, browserZone) },

@@ -136,6 +136,7 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
         (&old, &old, "nothing to apply"),
         (&new, &old, "still those of the old date"),
         (&new, &new, "notifies the buyers"),
+        (&new, &old, "would refuse tickets that were sold"),
         (&new, &new, "nothing to apply"),
     ] {
         let output = apply(&format!("event = {event}"), day, entry);

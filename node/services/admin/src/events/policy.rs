@@ -98,6 +98,7 @@ impl Admin {
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
         let (policy, options, warnings) = compiled.await?;
+        self.check_sold_tickets(&replica, Arc::clone(&policy)).await?;
         let organiser = self.event_entry(event_id)?.organiser;
         let before = self.read(&replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
         let choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
@@ -114,6 +115,20 @@ impl Admin {
         }
         applied.warnings.extend(warnings);
         Ok(self.with_file_warnings(applied).await)
+    }
+
+    /// Refuses entry times that belong to another date, because they also apply to the tickets that were sold.
+    async fn check_sold_tickets(&self, replica: &SaleHandle, policy: Arc<Policy>) -> Answer<()> {
+        let locks_out = self.read(replica, move |sale, now_ms| {
+            let starts_ms = sale.event_starts_ms().filter(|_| sale.orders_placed() > 0);
+            starts_ms.is_some_and(|starts_ms| {
+                onsale_prices::policy::locks_out(sale.policy(), &policy, starts_ms, sale.event_ends_ms(), now_ms)
+            })
+        });
+        if locks_out.await? {
+            return Err(Problem::bad_request(onsale_units::message!("terms.locked_out").prefixed("entry")).into());
+        }
+        Ok(())
     }
 
     /// Compiles and checks a policy for a plan and a price list. Also returns its warnings.
