@@ -16,7 +16,8 @@ pub fn later_parking(node: &TestNode) -> pb::HoldAddOnsRequest {
     let path = format!("/v1/events?name=Fair&test_mode=true&organiser={OPERA}");
     let plan = node.post("/v1/plans/convert", plan)["plan"].to_string();
     let event_id = node.post(&path, &plan)["event_id"].as_u64().unwrap();
-    let policy = "addition = { section = 'Back' }\nentry = [{ sections = 'Front' }, { sections = 'Back' }]";
+    let policy =
+        "addition = { section = 'Back' }\nentry = [{ sections = 'Front' }, { sections = 'Back', doors = 'back' }]";
     node.put(&format!("/v1/events/{event_id}/policy"), policy);
     node.put_on_sale(event_id);
     let one = |section| {

@@ -83,7 +83,8 @@ fn each_earlier_choice_can_be_restored_and_is_paid_once() {
         let event = format!("/v1/events/{id}");
         node.call_ok("PATCH", &event, &format!(r#"{{"starts_at": "{day}", "season": "Winter"}}"#));
         node.put(&format!("{event}/prices"), PRICES);
-        let policy = "addition.section = 'Camping'\nentry = [{ sections = 'Floor' }, { sections = 'Camping' }]";
+        let policy =
+            "addition.section = 'Camping'\nentry = [{ sections = 'Floor' }, { sections = 'Camping', doors = 'camp' }]";
         node.put(&format!("{event}/policy"), policy);
         node.post(&format!("{event}/open"), "");
         id

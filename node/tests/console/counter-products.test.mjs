@@ -88,7 +88,7 @@ test("a day ticket becomes a pass, keeps its parking, and gets camping later", a
     'currency = "EUR"\ntype = { id = "adult" }\nprices = { Saturday = 50, Sunday = 50, Weekend = 80, Parking = 5, Camping = 20 }',
     `pass = { section = "Weekend", includes = ["Saturday", "Sunday"] }
     addition = [{ section = "Parking" }, { section = "Camping", with = "Weekend" }]
-    entry = [{ sections = ["Saturday", "Sunday", "Weekend"] }, { sections = ["Parking", "Camping"] }]`,
+    entry = [{ sections = ["Saturday", "Sunday", "Weekend"], times = 1, doors = "main" }, { sections = ["Parking", "Camping"], doors = "main" }]`,
   ]);
   const page = await tab(t);
   await go(page, `#/events/${id}/sell`);

@@ -483,7 +483,7 @@ const OTHER_KINDS = {
       prices: "config/prices/festival.toml",
       policy: `pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
         addition = [{ section = "Camping", with = ["Friday", "Weekend"] }]
-        entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"] }, { sections = "Camping" }]`,
+        entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"], times = 1 }, { sections = "Camping", doors = "camp" }]`,
     },
     tickets: ["Friday, Adult", "Camping, Adult"],
     choice: /^Weekend/,

@@ -45,7 +45,7 @@ const FESTIVAL = {
   policy: `tables = "Terrace"
     pass = [{ section = "Weekend", includes = ["Friday", "Saturday", "Sunday"] }]
     addition = [{ section = "Camping", with = ["Weekend"] }]
-    entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"] }, { sections = "Camping" }]
+    entry = [{ sections = ["Friday", "Saturday", "Sunday", "Weekend", "VIP weekend", "Terrace"], times = 1, doors = "main" }, { sections = "Camping", doors = "main" }]
     batch = [{ sections = "Sunday", from = ${day(9)}T10:00:00Z }]
     groups = { types = "crew", buyers = 2, within = "48 h" }`,
 };

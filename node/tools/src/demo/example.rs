@@ -68,7 +68,9 @@ impl Files {
             }
         }
         for rule in rows(&mut policy, "entry") {
-            rule.retain(|key, _| !matches!(key, "from" | "until" | "doors"));
+            rule.retain(|key, _| !matches!(key, "from" | "until"));
+            // The demo scans all tickets, including add-ons, at these gates.
+            rule.insert("doors".into(), vec!["north", "south"].into());
         }
         if let Some(slots) = policy.get_mut("slots").and_then(Value::as_table_mut) {
             // The examples' dates are decades away, so that they do not expire.

@@ -5,15 +5,16 @@
 use onsale_domain::check_in::EntryRule;
 use onsale_domain::policy::Policy;
 use onsale_units::{Message, message};
+use toml::de::{DeTable, DeValue};
 
 use super::entry::{runs_into, uses_up};
-use crate::fields::LIST_SEPARATORS;
+use crate::fields::{Fields, LIST_SEPARATORS};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryFault {
-    /// A pass for several days has only the single entry that every ticket gets.
+    /// A pass for several days has a single entry, although no rule for it says so.
     PassEntersOnce { section: u16 },
-    /// An add-on is admitted like any ticket, at every door.
+    /// An add-on is admitted at every door.
     AddOnOpensGates { section: u16 },
     /// One day's entry uses up that of a later day.
     LaterDayUsedUp,
@@ -39,6 +40,20 @@ impl EntryFault {
     }
 }
 
+/// Returns for each entry rule in a policy's text whether it has the key `times`.
+fn states_times(source: &str) -> Vec<bool> {
+    let Ok(table) = DeTable::parse(source) else {
+        return Vec::new();
+    };
+    let has_times = |rule: &DeValue<'_>| {
+        rule.as_table().is_some_and(|rule| rule.keys().any(|key| key.get_ref().eq_ignore_ascii_case("times")))
+    };
+    match Fields::root(&table).get("entry").map(|it| it.get_ref()) {
+        Some(DeValue::Array(rules)) => rules.iter().map(|rule| has_times(rule.get_ref())).collect(),
+        rule => rule.map(has_times).into_iter().collect(),
+    }
+}
+
 pub fn entry_faults(policy: &Policy) -> Vec<EntryFault> {
     let (inventory, default) = (&policy.inventory, [EntryRule { entries_max: 1, ..EntryRule::default() }]);
     // The rules of time slots come last, and are not the author's.
@@ -48,15 +63,16 @@ pub fn entry_faults(policy: &Policy) -> Vec<EntryFault> {
     let mut faults = Vec::new();
 
     for pass in inventory.passes.iter().filter(|it| it.includes.len() > 1) {
-        let is_default = |rule: &EntryRule| rule.sections.is_empty() && rule.entries_max == 1;
-        if of(pass.section).any(is_default) && of(pass.section).all(is_default) {
+        let is_chosen = || {
+            let mut stated = rules.iter().zip(states_times(&policy.source));
+            stated.any(|(rule, has_times)| has_times && rule.sections.contains(&pass.section))
+        };
+        if of(pass.section).map(|rule| rule.entries_max == 1).reduce(|a, b| a && b) == Some(true) && !is_chosen() {
             faults.push(EntryFault::PassEntersOnce { section: pass.section });
         }
     }
-    let is_add_on = |section: &u16| inventory.additions.iter().any(|it| it.section == *section);
-    let is_for_admissions = |rule: &EntryRule| rule.sections.is_empty() || !rule.sections.iter().all(is_add_on);
     for add_on in &inventory.additions {
-        if of(add_on.section).any(|rule| rule.doors.is_empty() && is_for_admissions(rule)) {
+        if of(add_on.section).any(|rule| rule.doors.is_empty()) {
             faults.push(EntryFault::AddOnOpensGates { section: add_on.section });
         }
     }
@@ -92,7 +108,12 @@ mod tests {
         let days = "[{ until = 2083-01-02T00:00:00Z }, { from = 2083-01-02T10:00:00Z }]";
         for (text, error) in [
             (pass.to_owned(), "second day"),
+            (
+                format!("{pass}\nentry = [{{ sections = 'Weekend' }}, {{ sections = 'Friday', times = 1 }}]"),
+                "second day",
+            ),
             (add_on.to_owned(), "main gate"),
+            (format!("{add_on}\nentry = [{{ sections = 'Friday' }}, {{ sections = 'Camping' }}]"), "main gate"),
             (format!("{add_on}\nentry = [{{ times = 1 }}, {{ sections = 'Camping', doors = 'camp' }}]"), "main gate"),
             (format!("entry = {days}"), "another day"),
             ("entry = { from = 2083-01-02T00:00:00Z, until = 2083-01-01T00:00:00Z }".into(), "ends before"),
@@ -103,7 +124,9 @@ mod tests {
             let stored = parse(&text, PolicyDefaults::default()).unwrap();
             parse(&text, safe().kept_by(&stored, &Default::default())).unwrap();
         }
-        let rules = "entry = [{ sections = ['Friday', 'Saturday', 'Weekend'] }, { sections = 'Camping' }]";
-        parse(&format!("{pass}\n{add_on}\n{rules}"), safe()).unwrap();
+        for limit in ["times = 1", "in_and_out = true"] {
+            let rules = format!("[{{ sections = 'Camping', doors = 'camp' }}, {{ sections = 'Weekend', {limit} }}]");
+            parse(&format!("{pass}\n{add_on}\nentry = {rules}"), safe()).unwrap();
+        }
     }
 }

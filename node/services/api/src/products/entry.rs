@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 use serde_json::{Value, json};
 
 use super::EntryLimit;
-use super::draft::{Draft, as_list, remove_key, strings};
+use super::draft::{Draft, as_list, items, remove_key, strings};
 use crate::problem::Problem;
 use crate::terms::values::local_text;
 
@@ -49,8 +49,13 @@ impl Draft {
         if rules.is_empty() {
             rules.push(json!({}));
         }
+        let is_pass = items(&self.policy["pass"]).any(|row| strings(&row["section"]).eq([name]));
         for rule in &mut rules {
             set_conditions(rule, validity);
+            // A policy must say so if a pass is to admit only once.
+            if is_pass && validity.limit == Some(EntryLimit::Once) {
+                rule["times"] = json!("1");
+            }
         }
         if let Some(periods) = &validity.periods
             && *periods != self.periods_of(name)
