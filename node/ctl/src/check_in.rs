@@ -151,7 +151,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 verdict.advice = format!("{advice} (type {DOCUMENT_MARK} before the number)").into();
             }
             awaiting_document = needs_document.then_some(request);
-            writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline))?;
+            let is_unlisted = is_offline && !args.exit && gate.state().needs_inspection(&verdict);
+            writeln!(std::io::stdout(), "{}", args.format(&verdict, is_offline, is_unlisted))?;
         }
     }
     let is_behind = !gate.state().unsent().is_empty();
@@ -225,18 +226,21 @@ impl Args {
         Ok(request.checked()?)
     }
 
-    fn format(&self, verdict: &Verdict, is_offline: bool) -> String {
+    fn format(&self, verdict: &Verdict, is_offline: bool, is_unlisted: bool) -> String {
         if self.json {
             let mut json = json!(verdict);
             json["is_offline"] = is_offline.into();
+            json["is_unlisted"] = is_unlisted.into();
             return onsale_units::text::safe_json(&json.to_string()).into_owned();
         }
         let (word, colour) = match (verdict.passes, self.exit) {
+            (true, false) if is_unlisted => ("CHECK", "\x07\x1b[1;43m"),
             (true, false) => ("ENTER", "\x1b[1;42m"),
             (true, true) => ("LEAVE", "\x1b[1;42m"),
             (false, _) => ("STOP ", "\x07\x1b[1;41m"),
         };
-        let parts: [&str; 6] = [
+        let parts: [&str; 7] = [
+            if is_unlisted { "too new for the offline list: check that it is for this door and time" } else { "" },
             &verdict.reason,
             &verdict.advice,
             &verdict.holder,

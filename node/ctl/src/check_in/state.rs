@@ -152,6 +152,11 @@ impl State {
         Ok(refusal.unwrap_or(verdict))
     }
 
+    /// Returns whether staff must look at a ticket that was admitted offline.
+    pub fn needs_inspection(&self, verdict: &Verdict) -> bool {
+        verdict.passes && self.bundle.as_ref().is_some_and(|it| it.scanner.needs_inspection(&verdict.ticket))
+    }
+
     /// Journals a scan if it was accepted.
     pub fn record(&mut self, request: &Redeem, verdict: &Verdict, is_offline: bool) -> anyhow::Result<()> {
         if verdict.passes {

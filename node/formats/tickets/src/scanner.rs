@@ -144,6 +144,13 @@ impl Scanner {
         Verdict { advice: "compare the name with the attendee's ID document".into(), ..verdict }
     }
 
+    /// Returns whether only staff can tell if a ticket is valid here, because the rules depend on a section that the
+    /// bundle does not know. `ticket` is that of a verdict.
+    pub fn needs_inspection(&self, ticket: &str) -> bool {
+        let listed = ticket.parse::<TicketId>().ok().and_then(|id| self.ticket_for(id));
+        listed.is_some_and(|it| it.section.is_none()) && self.policy.rules.iter().any(|it| !it.sections.is_empty())
+    }
+
     /// Returns the tickets with exactly this holder or medium, if there are any.
     fn find_exact(&self, to_key: fn(String) -> SearchKey, text: &str) -> Option<Vec<Listed>> {
         let mut keys = normal_forms(text).into_iter().map(|text| to_key(normalize_name(&text)));

@@ -71,6 +71,20 @@ fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
 }
 
 #[test]
+fn unlisted_ticket_needs_inspection_if_rules_depend_on_its_section() {
+    let rule = onsale_domain::check_in::EntryRule { sections: vec![0], ..Default::default() };
+    let tickets = vec![Listed { id: id("1-1-0").to_string(), section: Some(0), ..Listed::default() }];
+    let ways = vec![onsale_tickets::bundle::Way(rule)];
+    let contents = Kit { orders: 1, tickets, ways, ..key().code_keys().to_bundle() };
+    let mut by_section = Scanner::new(OfflineBundle { contents, ..OfflineBundle::default() }).unwrap();
+    let claim = by_section.read(&key().code(id("3-1-0"), 0), NOW_MS).unwrap();
+    assert_eq!(scan(&mut by_section, &claim, NOW_MS), "");
+    let [listed, unlisted] = ["1-1-0", "3-1-0"].map(|text| id(text).to_string());
+    assert!(by_section.needs_inspection(&unlisted) && !by_section.needs_inspection(&listed));
+    assert!(!scanner().needs_inspection(&unlisted));
+}
+
+#[test]
 fn rotating_code_tolerates_clock_skew_but_still_expires() {
     let code = key().rotating(id("1-1-0")).at(NOW_MS / 1_000);
     let is_valid = |skew_ms: i64| {
