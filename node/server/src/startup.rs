@@ -273,6 +273,7 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
         tokio::spawn(Arc::clone(&admin).run_series());
         tokio::spawn(Arc::clone(&admin).run_publication());
+        tokio::spawn(Arc::clone(&admin).run_late_renewals());
         tokio::spawn(Arc::clone(&admin).run_owner_emails());
         admin.start_mailings();
         let (running_shop, shop) = watch::channel(None);

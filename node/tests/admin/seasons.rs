@@ -217,6 +217,17 @@ fn renewals_need_prices_and_reach_a_date_that_joins_later() {
 }
 
 #[test]
+fn late_holder_gets_an_offer_without_an_update() {
+    let ((name, [old, _]), (_, [new, later])) = (season(), season());
+    sell(old, &CART.replace('3', "4"));
+    offer_renewals(new, &name);
+    let path = order_path(&sell(old, CART));
+    let offered = || ok("GET", old, &format!("{path}/season"), "")["renewal"]["places"][0]["seat"] == 3;
+    until("the late holder has an offer", || offered().then_some(()));
+    assert_eq!(hold_refusal(later, CART), "SEAT_BLOCKED");
+}
+
+#[test]
 fn corrected_address_replaces_the_renewal_code() {
     let ((name, [old, _]), (_, [new, _])) = (season(), season());
     let path = order_path(&sell(old, CART));

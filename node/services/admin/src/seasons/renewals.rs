@@ -3,6 +3,8 @@
 //! Every step can be repeated. A repeat completes an interrupted request, covers new events and holders, or moves the
 //! deadline, and emails nobody twice.
 
+mod late;
+
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
@@ -102,11 +104,22 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         // Withdrawals come last, so that a seat with a new holder is never released.
         let mut all = Vec::from_iter(holders.iter().map(|it| it.offer.clone()));
         all.extend_from_slice(&withdrawn);
-        for offers in batches(all.into_iter()) {
-            let command = Service::OfferRenewals { period: period.clone(), offers };
-            admin.run_for_actor(id, IdempotencyKey(0), command).await?;
-        }
+        keep_seats(admin, id, &period, all).await?;
     }
+    invite(admin, period, &new_ids, &old_ids, &holders).await?;
+    Ok(report)
+}
+
+async fn keep_seats(admin: &Admin, event_id: u64, period: &Period, all: Vec<Offer>) -> Answer<()> {
+    for offers in batches(all.into_iter()) {
+        let command = Service::OfferRenewals { period: period.clone(), offers };
+        admin.run_for_actor(event_id, IdempotencyKey(0), command).await?;
+    }
+    Ok(())
+}
+
+async fn invite(admin: &Admin, period: Period, new_ids: &[u64], old_ids: &[u64], holders: &[Holder]) -> Answer<()> {
+    let season = admin.event_entry(new_ids[0])?.details.season.clone();
     let invitation = Arc::new(Invitation {
         period,
         season,
@@ -114,13 +127,13 @@ pub async fn open(admin: &Admin, event_id: u64, request: OpenRenewals) -> Answer
         events: new_ids.iter().copied().map(SaleId).collect(),
         shop_url: admin.shop_links.get().map(|it| it.url.clone()).unwrap_or_default(),
     });
-    for id in old_ids {
+    for &id in old_ids {
         for orders in batches(holders.iter().filter(|it| it.event_id == id).map(|it| it.offer.order)) {
             let command = Service::InviteRenewals { invitation: Arc::clone(&invitation), orders };
             admin.run_for_actor(id, IdempotencyKey(0), command).await?;
         }
     }
-    Ok(report)
+    Ok(())
 }
 
 /// Keeps the holders' seats in an event whose season has open renewals, unless it keeps them already.
