@@ -26,6 +26,7 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
         categories: args.category.into_iter().collect(),
         sections: args.section.into_iter().collect(),
         allow_worse_places: args.allow_worse_places,
+        without_house_seats: args.without_house_seats,
         plan_version: args.confirm,
         preview: args.confirm.is_none(),
         ..MoveToHall::default()
@@ -73,6 +74,9 @@ fn describe(proposal: &HallMove) -> anyhow::Result<String> {
     let mut text = format!("{table}\n");
     for (new, own) in proposal.categories.iter().filter(|(new, own)| new != own) {
         writeln!(text, "the new category {new} is sold as {own}")?;
+    }
+    if proposal.house_seats_lost > 0 {
+        writeln!(text, "the new hall has no house seats. Block some in it, or add --without-house-seats")?;
     }
     match proposal.parties.iter().filter(|it| it.obstacle.is_some()).count() {
         0 => write!(text, "nothing was changed. To move, add --confirm {}", proposal.plan_version)?,

@@ -39,6 +39,22 @@ fn old_code_admits_to_the_new_seat_under_the_old_entry_rule() {
     assert_eq!((&verdict["passes"], &verdict["place"]), (&json!(true), &json!("Floor/1/9")));
 }
 
+#[test]
+fn house_seats_are_given_up_only_on_request() {
+    let node = TestNode::start();
+    let plan = sketch(&["name = 'Stalls'; rows = 2; seats = 4"]);
+    let event = node.post("/v1/events?name=Aida&venue=Opera&test_mode=true", &plan.to_string())["event_id"].take();
+    node.post(&format!("/v1/events/{event}/block"), r#"{"seats": [{"section": 0, "seat": 1}], "purpose": "Press"}"#);
+    let post = |body: &Value| node.call("POST", &format!("/v1/events/{event}/plan/moves"), &body.to_string());
+    let mut request = json!({ "plan": plan, "venue": "Annex", "plan_version": 0, "preview": true });
+    assert_eq!(post(&request).json()["house_seats_lost"], 1);
+    request["preview"] = json!(false);
+    let refused = post(&request);
+    assert!(refused.status == 409 && refused.text().contains("house seats"), "{}", refused.text());
+    request["without_house_seats"] = json!(true);
+    assert_eq!(post(&request).json()["applied"], true);
+}
+
 /// Returns the path of a series' second date, which has moved from the hall `Main` to `Annex`, and the first hall.
 fn moved_date(node: &TestNode) -> (String, Value) {
     let [main, annex] = [("Main", 2), ("Annex", 9)].map(|(name, rows)| {

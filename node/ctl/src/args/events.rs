@@ -250,6 +250,9 @@ pub struct Relocate {
     /// Propose worse places when the equal and better ones run out.
     #[arg(long)]
     pub allow_worse_places: bool,
+    /// Move although the event has house seats and the new hall blocks no seat.
+    #[arg(long)]
+    pub without_house_seats: bool,
     /// Keep the places of a proposal that was saved with --json, and perhaps edited.
     #[arg(long, value_name = "FILE")]
     pub assign: Option<PathBuf>,

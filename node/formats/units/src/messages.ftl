@@ -325,6 +325,7 @@ console-detail-money-positive = must be greater than zero
 console-detail-money-step = must be a multiple of the price list's step, { $step }
 console-detail-move-blocked = blocked seats do not move (there are { $count }). Block seats in the saved hall, or after the move
 console-detail-move-busy = a purchase across several events, or a refund, is being completed. Try again in a moment, or pause the sale first
+console-detail-move-house_seats = the event has house seats ({ $count }), but every seat of the new hall would go on public sale. Block seats in the new hall, or confirm with `without_house_seats`
 console-detail-move-dropped = rules or discounts name { $sections }, for which no new section is chosen. Choose one to keep them
 console-detail-move-line = a trip cannot move to a hall. Change its vehicle on the Products page
 console-detail-move-nothing = the event sells only passes, days, add-ons or time slots, which belong to no hall. Change its venue in Settings, and its capacities on the Products page

@@ -35,6 +35,8 @@ pub struct MoveToHall {
     pub sections: BTreeMap<String, String>,
     /// Whether to propose worse places when the equal and better ones run out.
     pub allow_worse_places: bool,
+    /// Confirms a move that leaves the event without house seats, because the new hall blocks no seat.
+    pub without_house_seats: bool,
     /// Places that are already decided, such as the edited `parties` of a preview. All others are proposed.
     pub parties: Vec<AssignedParty>,
     /// The version from the preview. It is required to confirm, so that a repeated request moves nobody twice.
@@ -75,6 +77,8 @@ pub struct HallMove {
     pub capacity: u64,
     /// The new hall's seats that are not for sale.
     pub blocked: Vec<MovePlace>,
+    /// The number of house seats, if the new hall blocks no seat. Unless it is 0, the move needs `without_house_seats`.
+    pub house_seats_lost: u64,
     /// The request's `categories`, with the defaults filled in.
     pub categories: BTreeMap<String, String>,
     /// The request's `sections`, with the defaults filled in.

@@ -93,9 +93,14 @@ export async function open(page) {
         h("p", {}, t("move.confirm.text", { venue: venue.value })),
         h("p", {}, t("move.confirm.refund"), " ", timeElement(proposal.refund_until, page.zone)),
         !values(details).address && callout("warn", t("move.confirm.no_address")),
+        proposal.house_seats_lost > 0 && [
+          callout("warn", t("move.confirm.house_seats")),
+          check(t("move.confirm.sell_all"), "without_house_seats", false),
+        ],
       ];
-      const write = async (/** @type {unknown} */ _, /** @type {string} */ key) => {
-        await post({ parties: editor.assigned(), plan_version: proposal.plan_version }, key);
+      const write = async (/** @type {object} */ entered, /** @type {string} */ key) => {
+        const without_house_seats = "without_house_seats" in entered;
+        await post({ parties: editor.assigned(), plan_version: proposal.plan_version, without_house_seats }, key);
         isAdjusted = false;
         notify(t("move.done", { venue: venue.value }));
         location.hash = `#/events/${page.event.event_id}`;

@@ -79,8 +79,17 @@ impl Admin {
         let command = prepared.command.clone();
         let planned = self.read(&replica, move |sale: &Sale, _| sale.plan_move(&command));
         let parties = planned.await?.map_err(Problem::rejected)?;
+        let mut house_seats_lost = 0;
+        if prepared.merged.blocked.is_empty() {
+            let leaving = prepared.command.retired_sections.clone();
+            house_seats_lost = self.read(&replica, move |sale: &Sale, _| house_seats_in(sale, &leaving)).await?;
+        }
         if !request.preview {
             refuse_obstacles(&parties)?;
+            if house_seats_lost > 0 && !request.without_house_seats {
+                let reason = message!("move.house_seats", house_seats_lost);
+                return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+            }
             let revised = Box::pin(self.finish_revision(event_id, Some(key), prepared)).await?;
             let mut done =
                 self.completed_move(event_id, revised.plan_version).await.map_err(crate::retry_with_same_key(key))?;
@@ -101,6 +110,7 @@ impl Admin {
                 first_section: current.sections.len() as u16,
                 capacity: new_sections.iter().map(|it| u64::from(onsale_plan::revision::capacity(it))).sum(),
                 blocked: blocked.into_iter().map(Into::into).collect(),
+                house_seats_lost,
                 categories: matching.categories,
                 sections: matching.sections,
                 refund_until,
@@ -130,6 +140,11 @@ impl Admin {
 fn promised_seats(sale: &Sale) -> Option<String> {
     let all = sale.blocked_by_purpose().into_iter().filter(|it| !it.seats.is_empty());
     all.map(|it| it.name).find(|name| name == renewal::PURPOSE || name.starts_with(Purpose::LOST_ORDER))
+}
+
+fn house_seats_in(sale: &Sale, sections: &[u16]) -> u64 {
+    let runs = sale.blocked_by_purpose().into_iter().filter(Purpose::is_house).flat_map(|it| it.seats);
+    runs.filter(|run| sections.contains(&run.section)).map(|run| u64::from(run.count)).sum()
 }
 
 fn refuse_obstacles(parties: &[Party]) -> Result<(), Problem> {

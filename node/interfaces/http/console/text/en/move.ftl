@@ -49,5 +49,7 @@ console-move-confirm = Review and confirm
 console-move-confirm-text = The event moves to { $venue }. Each buyer gets one email with the new seats. Anyone who buys before you confirm is seated automatically.
 console-move-confirm-refund = Deadline for a full refund:
 console-move-confirm-no_address = You have entered no address, so buyers see only the venue's name.
+console-move-confirm-house_seats = The event has house seats, and the new hall has none. To keep some, cancel and block them in the saved hall.
+console-move-confirm-sell_all = Put every seat of the new hall on public sale
 console-move-confirm-send = Move and notify buyers
 console-move-done = The event has moved to { $venue }.

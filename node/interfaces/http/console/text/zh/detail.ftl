@@ -293,6 +293,7 @@ console-detail-mapping-field = “{ $field }”不是此表格的字段。请使
 console-detail-mapping-invalid = 映射无效：{ $cause }
 console-detail-move-blocked = 已锁定的座位（共 { $count } 个）不会迁移。请在已保存的场馆中或迁移后重新锁座
 console-detail-move-busy = 有跨场次购票或退款正在处理。请稍后重试，或先暂停售票
+console-detail-move-house_seats = 该活动有内部保留座位（共 { $count } 个），但新场馆的所有座位都将公开发售。请在新场馆中锁座，或用 `without_house_seats` 确认
 console-detail-move-dropped = 有规则或优惠指定了 { $sections }，但尚未选择对应的新区域。如需保留，请选择新区域
 console-detail-move-line = 班次不能迁至场馆。请在产品页更换交通工具
 console-detail-move-nothing = 该活动只销售通票、单日票、附加项目或时段票，与场馆座位无关。请在设置中更改场馆，在产品页更改容量

@@ -45,5 +45,7 @@ console-move-confirm = 核对并确认
 console-move-confirm-text = 活动将改在{ $venue }举行。每位购票人会收到一封注明新座位的邮件。确认前新购票的观众将自动安排座位。
 console-move-confirm-refund = 全额退款截止时间：
 console-move-confirm-no_address = 您未填写地址，购票人只会看到场馆名称。
+console-move-confirm-house_seats = 该活动有内部保留座位，而新场馆没有。如需保留，请取消并在已保存的场馆中锁座。
+console-move-confirm-sell_all = 将新场馆的所有座位公开发售
 console-move-confirm-send = 迁移并通知购票人
 console-move-done = 活动已改至{ $venue }。
