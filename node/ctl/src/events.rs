@@ -59,7 +59,10 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             client.call("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
             Ok(Output::done(&format!("event {event} was deleted")))
         }
-        Events::Open { event } => change_phase(client, event, "open", "the sale is open"),
+        Events::Open { event, without_prices } => {
+            let route = if without_prices { "open?without_prices=true" } else { "open" };
+            change_phase(client, event, route, "the sale is open")
+        }
         Events::Pause { event } => change_phase(client, event, "pause", "the sale is paused"),
         Events::Resume { event } => change_phase(client, event, "resume", "the sale is open again"),
         Events::Close { event } => change_phase(client, event, "close", "the sale is closed"),
@@ -244,9 +247,10 @@ pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
     }
 }
 
-fn change_phase(client: &Client, event: u64, verb: &str, outcome: &str) -> anyhow::Result<Output> {
+fn change_phase(client: &Client, event: u64, route: &str, outcome: &str) -> anyhow::Result<Output> {
+    let verb = route.split_once('?').map_or(route, |(verb, _)| verb);
     let applied: Applied = client
-        .post(&format!("/v1/events/{event}/{verb}"), &json!({}))
+        .post(&format!("/v1/events/{event}/{route}"), &json!({}))
         .map_err(|error| errors::wrong_state(client, event, verb, error))?;
     // A summary with an older revision predates this change, and says nothing about its effect.
     let is_off_sale = || {

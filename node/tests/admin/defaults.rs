@@ -227,3 +227,13 @@ fn returnable_group_tickets_are_listed_with_their_fix() {
     stdout_of(&mut ctl(&node, &format!("safety fix returnable_groups --event {event}"))).unwrap();
     assert_eq!(unsafe_kinds(&node, event), [""; 0]);
 }
+
+#[test]
+fn real_sale_opens_without_prices_only_on_request() {
+    let node = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
+    let event = create(&node, now_ms() + HOUR_MS);
+    let refused = node.call("POST", &format!("/v1/events/{event}/open"), "");
+    assert!(refused.status == 409 && refused.text().contains("without_prices"), "{}", refused.text());
+    stdout_of(&mut ctl(&node, &format!("events open {event} --without-prices"))).unwrap();
+    assert_eq!(unsafe_kinds(&node, event), ["no_prices"]);
+}

@@ -43,6 +43,9 @@ pub enum Events {
     Open {
         /// Event ID or unique name.
         event: u64,
+        /// Open it although it has no prices, because partners set their own.
+        #[arg(long)]
+        without_prices: bool,
     },
     /// Pause sales. Buyers can still pay for existing holds.
     Pause {

@@ -665,6 +665,7 @@ console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
 console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold. Update `from` and `until`, or change the event's start first, which moves the entry rules
 console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
+console-detail-terms-unpriced_sale = the event has no prices. Set them first. If partners set their own, use `onsale ctl events open --without-prices`, or add `?without_prices=true`
 console-detail-terms-step = { $price } is not a multiple of `step`, which is { $step }
 console-detail-terms-tiers = two refund tiers end at the same time
 console-detail-terms-time = { $type } is not on sale at that time
@@ -743,6 +744,8 @@ console-detail-unsafe-empty = the policy has an empty condition, such as doors =
 console-detail-unsafe-empty_fix = under Prices and rules › Advanced, fill it in, or remove it if you mean to allow everything
 console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a pass on its second day, or an add-on opens the main gate
 console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
+console-detail-unsafe-prices = the sale is open or scheduled without prices, so partners issue tickets for which Onsale records no money
+console-detail-unsafe-prices_fix = set the prices under Prices and rules, unless partners set their own
 console-detail-unsafe-rate = partners have no rate limit, so one of them can overload a node for all
 console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, to 20,000 calls a second on each node
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration

@@ -57,7 +57,7 @@ pub fn routes(routes: &mut RouteTable) {
         .file_response("application/x-protobuf")
         .summary("Returns the whole state of this node's replica, for audits.");
     routes.post("/v1/events/{event_id}/open", needs(ManageEvents), open)
-        .response::<Applied>()
+        .query::<OpenQuery>().response::<Applied>()
         .summary("Puts the event on sale.");
     routes.post("/v1/events/{event_id}/pause", needs(PauseSales), pause)
         .response::<Applied>()
@@ -258,8 +258,16 @@ pub async fn dump(call: Call) -> Response {
     })
 }
 
+#[derive(Default, serde::Deserialize, schemars::JsonSchema)]
+#[serde(deny_unknown_fields, default)]
+struct OpenQuery {
+    /// Opens an organiser's real event beside a public shop although it has no prices, because partners set their own.
+    without_prices: bool,
+}
+
 pub async fn open(call: Call) -> Response {
-    with_event(call, |admin, event_id, key| async move { admin.open(event_id, key).await }).await
+    let OpenQuery { without_prices } = call.query::<OpenQuery>()?;
+    with_event(call, move |admin, event_id, key| async move { admin.open(event_id, key, without_prices).await }).await
 }
 
 pub async fn pause(call: Call) -> Response {

@@ -168,7 +168,7 @@ impl Admin {
     }
 
     /// Puts an event on sale, unless it is scheduled to open later.
-    pub async fn open(&self, event_id: u64, key: IdempotencyKey) -> Answer<responses::Applied> {
+    pub async fn open(&self, event_id: u64, key: IdempotencyKey, without_prices: bool) -> Answer<responses::Applied> {
         let opens_ms = self.event_entry(event_id)?.details.sale_opens_at_ms;
         if opens_ms > self.confirmed_ms() as i64 {
             let reason = format!(
@@ -179,7 +179,22 @@ impl Admin {
         }
         self.require_created(event_id).await?;
         self.check_room_is_open(event_id).await?;
-        let applied = self.command(event_id, key, Command::OpenSale).await?;
+        let mut choices = Vec::new();
+        let entry = self.event_entry(event_id)?;
+        if !entry.test_mode
+            && !entry.organiser.is_empty()
+            && self.providers().has_any_public_shop()
+            && self.query(event_id, |sale, _| sale.price_list().is_none()).await?
+        {
+            if !without_prices {
+                return Err(Problem::new(Reason::Conflict, onsale_units::message!("terms.unpriced_sale"))
+                    .permanent()
+                    .into());
+            }
+            choices.push("a sale without prices");
+        }
+        let open = Box::pin(self.command(event_id, key, Command::OpenSale));
+        let applied = self.choose_unsafely(&entry.organiser, &choices, open).await?;
         Box::pin(self.publish_on_opening(event_id)).await?;
         Ok(applied)
     }

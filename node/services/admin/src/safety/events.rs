@@ -24,6 +24,8 @@ struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
     has_unfair_room: bool,
+    has_prices: bool,
+    has_opened: bool,
     /// The terms of a membership plan whose cards enter beyond an event's capacity.
     uncounted_cards: Option<MembershipTerms>,
 }
@@ -36,6 +38,8 @@ impl Facts {
             has_unfair_room: sale.room().is_some()
                 && !sale.after_sale_header().room_options.is_fair
                 && !sale.is_high_demand(),
+            has_prices: sale.price_list().is_some(),
+            has_opened: sale.phase_at(now_ms) != Phase::Announced,
             uncounted_cards: sale
                 .membership_plan()
                 .filter(|plan| plan.enters_events() && !plan.needs_place)
@@ -135,6 +139,12 @@ impl Admin {
         }
         if !onsale_prices::policy::entry_faults(&facts.policy).is_empty() {
             let (kind, risk, remedy) = ("entry_rules".into(), message!("unsafe.entry"), message!("unsafe.entry_fix"));
+            let subject = subject.clone();
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+        }
+        let sells = facts.has_opened || event.details.sale_opens_at_ms > 0;
+        if sells && !facts.has_prices && !event.test_mode && !event.organiser.is_empty() {
+            let (kind, risk, remedy) = ("no_prices".into(), message!("unsafe.prices"), message!("unsafe.prices_fix"));
             let subject = subject.clone();
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
