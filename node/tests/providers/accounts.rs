@@ -18,6 +18,7 @@ use serde_json::Value::Null;
 use serde_json::{Value, json};
 
 use self::site::{PRICES, Site};
+use crate::admin::matrix::fixture::TestNode;
 use crate::providers::mock_apis::{PUBLIC_URL, State};
 use crate::providers::test_env::{TIMEOUT, TestEnv, wait_for};
 
@@ -94,6 +95,24 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
         assert!(!output.contains(secret));
         assert_absent(site.local.directory(), secret);
     }
+}
+
+#[test]
+fn wechat_pay_without_its_v2_key_is_listed_and_refused_for_a_public_shop() {
+    let (site, opera, club) = Site::start(1, LOOPBACK);
+    let env = TestEnv::new("wechatpay");
+    let mut keyless = form(&env);
+    keyless["settings"]["api_v2_key"] = json!("");
+    let is_listed = |key| site.ok(key, "GET /v1/unsafe-settings", Null).to_string().contains("no_refund_notices");
+    site.ok(&opera.key, SAVE_ACCOUNT, keyless.clone());
+    assert_eq!([is_listed(&opera.key), is_listed(&club.key)], [true, false]);
+    site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
+    assert!(!is_listed(&opera.key));
+
+    let public = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
+    keyless["organiser"] = json!("Opera");
+    let refused = public.call("PUT", "/v1/payment-accounts/opera", &keyless.to_string());
+    assert!(refused.status == 400 && refused.text().contains("api_v2_key: is required"), "{}", refused.text());
 }
 
 #[test]

@@ -60,6 +60,7 @@ console-detail-UNKNOWN_TICKET_TYPE = { $english }
 console-detail-UNKNOWN_VISITOR = { $english }
 console-detail-VISITORS_JOINED = { $english }
 console-detail-accounts-merchant = this account has payments that another merchant could not refund. Keep its ID, and connect the other merchant as a new account
+console-detail-accounts-v2_key = is required, because tickets that are refunded on the merchant platform would otherwise admit until the next day
 console-detail-accounts-again = is required for a new account or API address
 console-detail-accounts-fee = fee_percent: must be at least 0 and below 100, with at most two decimals
 console-detail-accounts-platform = { $english }
@@ -746,6 +747,8 @@ console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a 
 console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
 console-detail-unsafe-prices = the sale is open or scheduled without prices, so partners issue tickets for which Onsale records no money
 console-detail-unsafe-prices_fix = set the prices under Prices and rules, unless partners set their own
+console-detail-unsafe-v2_key = a WeChat Pay account has no API v2 key, so tickets that are refunded on the merchant platform admit until the next day
+console-detail-unsafe-v2_key_fix = enter the key under Payment accounts, or as `api_v2_key` in the configuration file
 console-detail-unsafe-rate = partners have no rate limit, so one of them can overload a node for all
 console-detail-unsafe-rate_fix = limit each partner, except the built-in shop, to 20,000 calls a second on each node
 console-detail-unsafe-rate_key = remove partner.calls_per_s = 0 from each node's configuration

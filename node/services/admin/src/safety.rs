@@ -38,6 +38,9 @@ impl Admin {
                 fix: None,
             }));
         }
+        if caller.role.may(Right::Refund) {
+            found.settings.extend(self.unsafe_payment_accounts(caller));
+        }
         if caller.role.may(Right::ManageEvents) {
             for event in self.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
                 match self.unsafe_event_settings(event.sale_id).await {
@@ -47,6 +50,23 @@ impl Admin {
             }
         }
         found
+    }
+
+    fn unsafe_payment_accounts(&self, caller: &Operator) -> Vec<UnsafeSetting> {
+        let (map, mut providers) = (self.map(), self.providers().all());
+        providers.retain(|provider| {
+            let stored = map.payment_accounts.get(provider.name.as_str());
+            stored.map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
+                && provider.live_account().is_some_and(|it| it.misses_refund_notices())
+        });
+        Vec::from_iter(providers.iter().map(|provider| UnsafeSetting {
+            kind: "no_refund_notices".to_owned(),
+            event_id: None,
+            subject: provider.name.as_str().to_owned(),
+            risk: message!("unsafe.v2_key"),
+            remedy: message!("unsafe.v2_key_fix"),
+            fix: None,
+        }))
     }
 
     /// Makes a change whose audit record names the unsafe `choices` in it, if there are any.

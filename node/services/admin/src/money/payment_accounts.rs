@@ -145,7 +145,13 @@ async fn validate(
     let master = master_key(admin).await?;
     let account = form.into_stored(admin, name, caller, &master)?;
     let provider = admin.providers().open_stored(&account, &master);
-    provider.map_err(Problem::bad_request)?;
+    let provider = provider.map_err(Problem::bad_request)?;
+    if provider.live_account().is_some_and(|it| it.misses_refund_notices())
+        && admin.providers().has_any_public_shop()
+        && !admin.map().payment_accounts.contains_key(&account.name)
+    {
+        return Err(Problem::bad_request(onsale_units::message!("accounts.v2_key").prefixed("api_v2_key")));
+    }
     Ok(account)
 }
 

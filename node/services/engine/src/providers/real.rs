@@ -54,6 +54,11 @@ impl PartialEq for LiveAccount {
 impl Eq for LiveAccount {}
 
 impl LiveAccount {
+    /// Returns whether a refund at the provider goes unnoticed until the next comparison.
+    pub fn misses_refund_notices(&self) -> bool {
+        matches!(self.settings, AccountConfig::Wechatpay { api_v2_key: None, .. })
+    }
+
     /// Returns `None` for a sandbox.
     pub(super) fn new(config: &ProviderConfig, breaker: &Breaker, budget: &Arc<Budget>) -> Option<LiveAccount> {
         Some(LiveAccount {

@@ -82,6 +82,7 @@ console-detail-UNKNOWN_TICKET_TYPE = 价目表中没有该票种。
 console-detail-UNKNOWN_VISITOR = 没有这位访客。
 console-detail-VISITORS_JOINED = 只能在第一位访客进入等候室之前开启热门场次模式。
 console-detail-accounts-merchant = 此账户已有的收款无法由其他商户退款。请保留原商户号，并将另一商户添加为新账户
+console-detail-accounts-v2_key = 必须填写，否则在商户平台退款的门票到次日之前仍可入场
 console-detail-accounts-again = 新建账户或更换 API 地址时必须填写
 console-detail-accounts-fee = fee_percent：必须不小于 0 且小于 100，最多两位小数
 console-detail-accounts-platform = 该平台仍有关联账户，请先将其移除
@@ -662,6 +663,8 @@ console-detail-unsafe-entry = 有入场规则会拒绝有效门票（例如第�
 console-detail-unsafe-entry_fix = 请在“产品”或“价格与规则 › 入场”中，让每张通票在其所有日期都能入场，并为每个附加项目设置专用入口。
 console-detail-unsafe-prices = 售票已开始或已排期，但尚未设置票价，合作方出票时 Onsale 不会记录任何款项。
 console-detail-unsafe-prices_fix = 请在“价格与规则”中设置票价，除非由合作方自行定价。
+console-detail-unsafe-v2_key = 微信支付账户未设置 APIv2 密钥，在商户平台退款的门票到次日之前仍可入场。
+console-detail-unsafe-v2_key_fix = 请在收款账户中填写该密钥，或在配置文件中设置 `api_v2_key`。
 console-detail-unsafe-rate = 合作方没有调用频率限制，一个合作方就能使节点过载，影响所有人。
 console-detail-unsafe-rate_fix = 将每个合作方（内置商店除外）在每个节点上的调用限制为每秒 20,000 次。
 console-detail-unsafe-rate_key = 从每个节点的配置中删除 partner.calls_per_s = 0。
