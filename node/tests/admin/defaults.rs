@@ -237,3 +237,16 @@ fn real_sale_opens_without_prices_only_on_request() {
     stdout_of(&mut ctl(&node, &format!("events open {event} --without-prices"))).unwrap();
     assert_eq!(unsafe_kinds(&node, event), ["no_prices"]);
 }
+
+#[test]
+fn personal_code_for_free_tickets_needs_their_number() {
+    let node = TestNode::start();
+    let path = format!("/v1/events/{}/prices", create(&node, now_ms() + HOUR_MS));
+    let list = |most: &str| {
+        let rule = "rule = { id = 'guests', kind = 'percent', off = 100, uses_per_code = 1 }";
+        PRICES.replace(r#""adult""#, &format!("'adult'{most}")) + rule
+    };
+    let refused = node.call("PUT", &path, &list(""));
+    assert!(refused.status == 400 && refused.text().contains("any size"), "{}", refused.text());
+    node.put(&path, &list(", most = 2"));
+}

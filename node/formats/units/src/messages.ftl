@@ -666,6 +666,7 @@ console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
 console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold. Update `from` and `until`, or change the event's start first, which moves the entry rules
 console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
+console-detail-terms-free_code = one personal code of the discount { $rule } would make an order of any size free. Limit the discount to ticket types that have a maximum per order (`most`), or take off an amount
 console-detail-terms-unpriced_sale = the event has no prices. Set them first. If partners set their own, use `onsale ctl events open --without-prices`, or add `?without_prices=true`
 console-detail-terms-step = { $price } is not a multiple of `step`, which is { $step }
 console-detail-terms-tiers = two refund tiers end at the same time

@@ -10,7 +10,7 @@ use onsale_api::{price_list, responses};
 use onsale_domain::command::Command;
 use onsale_domain::directory::RuleSlots;
 use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::price::List;
+use onsale_domain::price::{Kind, List};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Earnings, EarningsLine, PriceList};
 use onsale_prices::Event;
@@ -67,6 +67,14 @@ impl Admin {
             let current = self.query(event_id, |sale, _| sale.price_list()).await?;
             if current.is_none_or(|(_, it)| it.list.terms.is_corrected()) {
                 return Err(Problem::bad_request(onsale_units::message!("terms.off_step")).into());
+            }
+        }
+        let unlimited = unlimited_free_codes(list);
+        if !unlimited.is_empty() {
+            let current = self.query(event_id, |sale, _| sale.price_list()).await?;
+            let kept = current.map(|(_, it)| unlimited_free_codes(&it.list)).unwrap_or_default();
+            if let Some(rule) = unlimited.into_iter().find(|it| !kept.contains(it)) {
+                return Err(Problem::bad_request(onsale_units::message!("terms.free_code", rule)).into());
             }
         }
         if let Some(funding) = self.funding(caller, event_id).await? {
@@ -162,6 +170,17 @@ impl Admin {
         });
         Ok(view.await?)
     }
+}
+
+/// Returns the rules whose personal codes make an order of any size free.
+fn unlimited_free_codes(list: &List) -> Vec<String> {
+    let rules = list.terms.rules().iter().zip(&list.limits).filter(|(rule, limits)| {
+        let mut types = (0..=u16::MAX).zip(&list.types);
+        matches!(rule.kind, Kind::Percent { off_ppm: 1_000_000 } | Kind::Set { price: 0 })
+            && limits.audience.uses_per_code == Some(1)
+            && types.any(|(at, it)| it.most == 0 && (rule.types.is_empty() || rule.types.contains(&at)))
+    });
+    rules.map(|(_, limits)| limits.id.clone()).collect()
 }
 
 /// Refuses a price list or policy whose codes were redacted for its reader.

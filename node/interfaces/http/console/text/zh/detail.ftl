@@ -584,6 +584,7 @@ console-detail-terms-skip-total = 未达到最低订单金额
 console-detail-terms-skip-types = 所需票种的数量不足
 console-detail-terms-locked_out = 这些时间与活动日期不符，已售门票将无法入场。请修改 `from` 和 `until`，或先更改活动的开始时间，入场规则会随之调整
 console-detail-terms-off_step = 最低票价和各项优惠的金额必须是最小金额单位的整数倍。请将其取整，或改用更小的单位
+console-detail-terms-free_code = 优惠 { $rule } 的一个个人优惠码可使任意张数的订单免费。请将该优惠限定于设有每单上限（`most`）的票种，或改为减免固定金额
 console-detail-terms-unpriced_sale = 该活动尚未设置票价，请先设置。如果由合作方自行定价，请使用 `onsale ctl events open --without-prices`，或添加 `?without_prices=true`
 console-detail-terms-step = { $price } 不是最小金额单位 { $step } 的整数倍
 console-detail-terms-tiers = 两个退款梯度的截止时间相同
