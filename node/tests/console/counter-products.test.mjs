@@ -12,9 +12,9 @@ const example = (name) =>
     readFileSync(new URL(`../../../config/${kind}/${name}.toml`, import.meta.url), "utf8"),
   );
 
-async function onSale(name, [sketch, prices, policy], starts_at = `${day(9)}T06:24:00Z`) {
+async function onSale(name, [sketch, prices, policy], dates = { starts_at: `${day(9)}T06:24:00Z` }) {
   const { plan } = await rig.node.call("POST", "/v1/plans/convert", sketch);
-  const about = { name, organiser: name, starts_at, time_zone: "UTC", test_mode: true, plan };
+  const about = { name, organiser: name, ...dates, time_zone: "UTC", test_mode: true, plan };
   const { event_id } = await rig.node.call("POST", "/v1/events", about);
   await rig.node.call("PUT", `/v1/events/${event_id}/prices`, prices);
   await rig.node.call("PUT", `/v1/events/${event_id}/policy`, policy);
@@ -49,11 +49,10 @@ async function confirmExchange(page, label) {
 test("a walk-up sale starts at the current slot without the plan, and moves to another slot", async (t) => {
   const sketch = `[[section]]\nname = "Entry"\nplaces = 60\ndays = [${[-2, 1, 2].map(day)}]\ntimes = ["12:00", "15:00"]`;
   const prices = 'currency = "EUR"\ntype = { id = "adult" }\nprices = { Entry = 12 }';
-  const id = await onSale(
-    "Museum",
-    [sketch, prices, 'time_zone = "UTC"\nslots = { lasts = "30 min" }'],
-    `${day(-2)}T12:00:00Z`,
-  );
+  const id = await onSale("Museum", [sketch, prices, 'time_zone = "UTC"\nslots = { lasts = "30 min" }'], {
+    starts_at: `${day(-2)}T12:00:00Z`,
+    ends_at: `${day(2)}T16:00:00Z`,
+  });
   const [page, requests] = [await tab(t), []];
   page.on("request", (request) => requests.push(request.url()));
   await go(page, `#/events/${id}/sell`);

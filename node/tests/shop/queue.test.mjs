@@ -248,9 +248,8 @@ check(
     )(JOIN, 1);
     await draw();
     const evidence = await cluster.call("GET", `/v1/events/${id}/queue/evidence`);
-    const [own, numbered] = evidence.content.visitors.map((line) => line.visitor);
-    assert.equal(own, visitor);
-    assert.doesNotMatch(numbered, /0{16}/, "a key that is a customer number gets an alias");
+    const listed = evidence.content.visitors.map((line) => line.visitor);
+    assert.deepEqual(listed, [visitor], "a partner's join without names takes no place");
     const page = await tab();
     await page.goto(
       (await cluster.email(`fan.${language}@example.org`, /\/q\//)).links.find((link) => link.includes("/q/")),
