@@ -106,7 +106,9 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
         }
         if summary.counts.held > 0 {
             let held = summary.counts.held;
-            return Some(format!("sale {sale} on n{node} still holds {held} seats"));
+            let state = replica.state.clone().and_then(|it| onsale_domain::Sale::restore(*it).ok());
+            let holds: Vec<_> = state.iter().flat_map(|it| it.holds()).collect();
+            return Some(format!("sale {sale} on n{node} still holds {held} seats: {holds:?}"));
         }
         let baseline = first.entry(*sale).or_insert(replica);
         let state = |replica: &Replica| {
