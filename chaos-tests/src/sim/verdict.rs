@@ -105,10 +105,13 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
             return Some(format!("sale {sale} on n{node} has commands under way"));
         }
         if summary.counts.held > 0 {
-            let held = summary.counts.held;
             let state = replica.state.clone().and_then(|it| onsale_domain::Sale::restore(*it).ok());
-            let holds: Vec<_> = state.iter().flat_map(|it| it.holds()).collect();
-            return Some(format!("sale {sale} on n{node} still holds {held} seats: {holds:?}"));
+            let (cards, holds): (Vec<_>, Vec<_>) =
+                state.iter().flat_map(|it| it.holds()).partition(|it| is_card_place(it));
+            if summary.counts.held as usize > cards.len() {
+                let held = summary.counts.held;
+                return Some(format!("sale {sale} on n{node} still holds {held} seats: {holds:?}"));
+            }
         }
         let baseline = first.entry(*sale).or_insert(replica);
         let state = |replica: &Replica| {
@@ -125,6 +128,11 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
         }
     }
     oracle::unfinished(&super::product::actors_of(replicas))
+}
+
+/// Whether a hold is the one place that a yearly card takes when it enters. It lasts for hours, and so outlives a run.
+fn is_card_place(hold: &onsale_domain::hold::Hold) -> bool {
+    hold.partner.0 == 0 && hold.buyer.0 == hold.id.0 && hold.deadline_ms.saturating_sub(hold.placed_at_ms) >= 3_600_000
 }
 
 /// Checks the replicas against the clients' history, and returns the violations.
