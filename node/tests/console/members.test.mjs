@@ -134,13 +134,13 @@ test("members buy in a presale within their allowance, renew, and enter with the
   await shop.click("#continue");
   await shop.locator("#pay", { hasText: /22\.00/ }).waitFor();
 
-  // Once the public sale is open, seats beyond the new card's allowance cost the public price.
+  // The renewal brings no second allowance, so once the public sale is open, more seats cost the public price.
   await go(page, `#/events/${id}/prices?tab=members`);
   await page.getByLabel("Public sale opens").fill("");
   await Promise.all([page.waitForResponse((it) => it.request().method() === "PATCH"), press(page, /^Save/)]);
   await shop.goto(`${tickets}?quantity=3`);
   await shop.click("#continue");
-  await shop.locator("#pay", { hasText: /66\.00/ }).waitFor();
+  await shop.locator("#pay", { hasText: /90\.00/ }).waitFor();
 
   const phone = await tab(t, { node, key: null });
   await pair(phone, id, "Main", node);

@@ -49,7 +49,11 @@ test("an operator connects an organiser through Stripe Connect, who sees the fee
   await press(organiser, "Test");
   await organiser.getByText("The connection works").waitFor();
   assert.equal(stripe.account, "acct_1");
-  assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), ["Test", "Check the webhook"]);
+  assert.deepEqual(await organiser.locator("[data-account] button").allTextContents(), [
+    "Test",
+    "Check the webhook",
+    "Compare now",
+  ]);
   await press(organiser, "Check the webhook");
   await organiser.getByText("Webhooks rejected: 1").waitFor();
   stripe.webhookSecret = "whsec_1";

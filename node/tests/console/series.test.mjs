@@ -51,7 +51,8 @@ test("one request corrects a series, and an override stays until it is removed",
 
 test("one request copies last year's event, with its entry times", async (t) => {
   const { node } = rig;
-  const id = await node.theatre("Gala 2020", { open: false, starts: "2020-02-01T19:30:00+01:00" });
+  const id = await node.theatre("Gala 2020", { open: false });
+  await node.call("PATCH", `/v1/events/${id}`, { starts_at: "2020-02-01T19:30:00+01:00" });
   await node.call("PUT", `/v1/events/${id}/policy`, "entry.from = 2020-02-01T18:30:00+01:00");
   const page = await tab(t);
   await go(page, `#/events/${id}/details`);

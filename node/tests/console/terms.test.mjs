@@ -175,14 +175,9 @@ test("door times, the sales window and the waiting room reach each date", async 
   await control(page, "Sales open").fill(`${day(10)}T10:00`);
   await press(page, "Close 1 hour before");
   await shows(page, /10:00Tickets are on sale.*18:30Sales end/);
-  // Otherwise a phone's save bar happens to cover half of a button.
-  await page
-    .getByText("What a buyer would see")
-    .last()
-    .evaluate((element) => element.scrollIntoView());
-  await inspect(page, "terms-window");
   await press(page, "Save for all 2 dates");
   await saved(page);
+  await inspect(page, "terms-window");
   const { policy, window } = await terms(ids[1]);
   assert.deepEqual(policy.values.entry, [{ from: `${day(61)}T18:30`, in_and_out: true }]);
   assert.deepEqual(window, { sale_opens_at: `${day(10)}T10:00`, sale_closes_at: `${day(61)}T18:30` });
