@@ -44,7 +44,7 @@ mod tests {
 
     #[tokio::test(start_paused = true)]
     async fn default_limit_stops_a_flood_unless_its_partner_is_exempt() {
-        let per_s = crate::Config::default().calls_per_s;
+        let per_s = PARTNER_CALLS_PER_S;
         let limit = PartnerLimit { limit: RateLimit::per_second(per_s), is_exempt: Box::new(|it| it == PartnerId(2)) };
         let admitted = |partner| (0..100).filter(|_| limit.check(PartnerId(partner), 1_000).is_ok()).count();
         assert_eq!([admitted(1), admitted(2)], [20, 100]);

@@ -13,6 +13,7 @@ mod listener {
     mod executor;
 }
 mod metrics;
+mod partner_limit;
 mod policy;
 mod references {
     mod key;
