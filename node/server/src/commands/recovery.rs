@@ -5,7 +5,7 @@ use std::io::Write as _;
 use std::os::unix::fs::{MetadataExt as _, OpenOptionsExt as _, chown};
 use std::path::Path;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, bail, ensure};
 use onsale_api::backup::{BackupDestination, RecoveryFile};
 use onsale_backup::service::Destination;
 use onsale_backup::{BackupConfig, Store, now_ms, print};
@@ -76,6 +76,17 @@ impl Recovery {
                 format!("{} {}", next.location, next.endpoint).trim_end()
             );
         }
+        Ok(())
+    }
+
+    /// Fails if the backup was set in the lost configuration file, and the new one would leave the node without it.
+    pub(crate) fn ensure_continued(&self, last: &Map, config: &BackupConfig) -> anyhow::Result<()> {
+        ensure!(
+            !self.is_from_file || config.is_on() || last.backup.is_some(),
+            "the restored node would sell without a backup, because its configuration file lacks the old one's \
+             [backup] table. Nothing was changed. Add that table, with to = {:?} and any credentials, and repeat this",
+            self.settings.location
+        );
         Ok(())
     }
 

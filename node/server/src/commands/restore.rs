@@ -130,6 +130,9 @@ fn check_recovery(
     if !args.accept_data_loss && !args.no_fence {
         recovery.ensure_latest(&data.map)?;
     }
+    if let Some(config) = config.filter(|_| !args.no_fence) {
+        recovery.ensure_continued(&data.map, &config.backup)?;
+    }
     let path = MasterKeyFile::locate(&config.cloned().unwrap_or_default().privacy, &args.data_dir);
     // Until a rotation, the map may have nothing that tells one key from another.
     let is_own = |keys: &[[u8; 32]]| data.map.keyring.is_some() || keys.first() == recovery.master_keys.first();

@@ -132,6 +132,13 @@ fn plain_backup_continues_with_an_alert_until_its_key_is_saved() {
     std::fs::write(local.directory().join("master.key"), "7c".repeat(32)).unwrap();
     let restore = ["restore", "--in-place", "--config", path_str(&file), "--recovery-file", path_str(&recovery)];
     let data = local.directory().join("node-1");
+    // Its configuration must name the backup again, or that would end unnoticed.
+    let complete = std::fs::read_to_string(&file).unwrap();
+    let mut fresh: toml::Table = complete.parse().unwrap();
+    fresh.remove("backup").unwrap();
+    std::fs::write(&file, fresh.to_string()).unwrap();
+    assert_err(onsale(&[&restore[..], &[path_str(&data)]].concat()), "would sell without a backup");
+    std::fs::write(&file, complete).unwrap();
     assert_ok(onsale(&[&restore[..], &[path_str(&data)]].concat()), "wrote the master key");
     let new = LocalCluster::resume(ONSALE.into(), std::slice::from_ref(&file)).unwrap();
     assert_eq!(sold(&new, event), 2);
