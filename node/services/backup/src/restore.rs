@@ -371,7 +371,7 @@ impl Restored {
             )?;
         }
         if report.reinstated > 0 {
-            writeln!(f, "later orders reinstated: {}", report.reinstated)?;
+            writeln!(f, "later orders that came back or changed: {}", report.reinstated)?;
         }
         self.describe_next_steps(f, rejoining)
     }
@@ -379,6 +379,12 @@ impl Restored {
     fn describe_next_steps(&self, f: &mut fmt::Formatter<'_>, rejoining: Option<&[u64]>) -> fmt::Result {
         let (report, node, dir) = (&self.carried_over, &self.node, self.data_dir.display());
         match rejoining {
+            _ if self.is_copy => writeln!(
+                f,
+                "this is a test copy, which sends no money or messages\n\
+                 next: start node {} on {dir}, with other addresses than the original's",
+                node.id
+            )?,
             Some([]) => writeln!(f, "next: start the node")?,
             Some(others) => writeln!(f, "next: run the same command on nodes {others:?}, then start all nodes")?,
             None => writeln!(
