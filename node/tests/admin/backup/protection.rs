@@ -6,6 +6,9 @@ use super::*;
 use crate::admin::client::Reply;
 use crate::support::nodes::{start, start_without_waiver};
 
+/// With a public shop, opening an event that has no prices is an explicit choice.
+const OPEN: &str = "open?without_prices=true";
+
 fn send(local: &LocalCluster, method: &'static str, path: &str, body: &str) -> Reply {
     ApiCall::new(local, method, path).body(body).send_to(&local.nodes()[0].http_address)
 }
@@ -44,11 +47,11 @@ fn first_real_sale_needs_a_recovery_file_that_alone_opens_the_backup() {
     let plan = venue::plan("Hall", 1, 100);
     let event = old.api().create_event(&hall(&plan)).unwrap().event_id;
     until("the backup works", || (get(&old, "/v1/backup")["state"] == "working").then_some(()));
-    assert_contains(&send(&old, "POST", &format!("/v1/events/{event}/open"), "").text(), "recovery file");
+    assert_contains(&send(&old, "POST", &format!("/v1/events/{event}/{OPEN}"), "").text(), "recovery file");
     assert_contains(&unsafe_kinds(&old), "no_recovery_file");
 
     ctl(&old, &["backup", "recovery-file", path_str(&recovery)]).unwrap();
-    old.api().command(event, "open").unwrap();
+    old.api().command(event, OPEN).unwrap();
     let order = confirm(&old, event, hold(&old, event, 0), "ada@buyer.example");
     let with_file = ["backup-drill", "--recovery-file", path_str(&recovery)];
     until("a drill finds the order", || onsale(&with_file).ok().filter(|it| it.contains("1 orders restored")));
@@ -59,7 +62,7 @@ fn first_real_sale_needs_a_recovery_file_that_alone_opens_the_backup() {
     ctl(&old, &["master-key", "rotate"]).unwrap();
     until("the old file is refused", || onsale(&with_file).err().filter(|it| it.contains("under the master key")));
     assert_eq!(get(&old, "/v1/backup")["needs_recovery_file"], true);
-    open_event(&old);
+    old.api().command(old.api().create_event(&hall(&plan)).unwrap().event_id, OPEN).unwrap();
     console::until_shipped(&old);
     old.terminate(0, Duration::from_secs(30)).unwrap();
     let spare = SpareNode::replacing(&old);
@@ -79,7 +82,7 @@ fn without_a_backup_nothing_opens_a_real_sale_until_a_waiver() {
     let opens = "2099-01-01T10:00:00Z";
     // A fair room would first ask for a mail server.
     let room = r#"{"lobby_at": "2099-01-01", "opens_at": "2099-01-02", "fair": false}"#;
-    let refusal = || send(&local, "POST", &format!("/v1/events/{real}/open"), "").text();
+    let refusal = || send(&local, "POST", &format!("/v1/events/{real}/{OPEN}"), "").text();
     assert_contains(&refusal(), "needs a backup");
     for (method, path, body) in [
         ("POST", format!("/v1/events/{real}/queue"), room.to_owned()),
@@ -95,7 +98,7 @@ fn without_a_backup_nothing_opens_a_real_sale_until_a_waiver() {
     ctl(&local, &["backup", "recovery-file", path_str(&local.directory().join("recovery.json"))]).unwrap();
     assert_contains(&refusal(), "same disk");
     ctl(&local, &["backup", "waive"]).unwrap();
-    local.api().command(real, "open").unwrap();
+    local.api().command(real, OPEN).unwrap();
     assert_contains(&send(&local, "GET", "/v1/audit/lines", "").text(), "real sales without a backup");
     assert_contains(&unsafe_kinds(&local), "no_backup_elsewhere");
 }
