@@ -436,20 +436,9 @@ pub fn read(player: &Player, node: &Node, caller: &HttpClient, recording: &Value
         Some((path, body)) if path.starts_with('/') => caller.call(key, "POST", path, body.as_bytes()).json(),
         Some((rpc, request)) => {
             let key = recording["keys"]["agency"].as_str().unwrap();
-            let call = |request: &Value| {
-                let response = partner.call(&node.partner_address, key, rpc, request);
-                response.unwrap_or_else(|reason| json!({ "detail": reason }))
-            };
-            let mut request: Value = serde_json::from_str(request).unwrap();
-            let response = call(&request);
-            // A gift must still have its recorded codes, which are returned only to a request that names it.
-            let tickets = response["tickets"].as_array().filter(|all| all.iter().any(|it| it["is_given"] == true));
-            if let Some(tickets) = tickets.filter(|_| rpc == "TicketsService/GetTickets") {
-                let place = |it: &Value| it["number"].as_str()?.split_once('-')?.1.parse::<u32>().ok();
-                request["places"] = json!(Vec::from_iter(tickets.iter().filter_map(place)));
-                return call(&request);
-            }
-            response
+            let request = serde_json::from_str(request).unwrap();
+            let response = partner.call(&node.partner_address, key, rpc, &request);
+            response.unwrap_or_else(|reason| json!({ "detail": reason }))
         }
     }
 }

@@ -158,11 +158,10 @@ impl Tickets {
         self.add_seat_names(&layout, &mut drafts)?;
         let key = EventKey::new(message.event_id, order.secret);
         let render = (!order.is_rotating_only).then_some(message.draw);
-        let (priced, is_whole_order) = (order.priced, message.places.is_empty());
+        let priced = order.priced;
         let complete = move |draft: Draft| {
             let holder = holders.remove(&draft.ticket.number).unwrap_or_default();
-            let ticket = ticket_message(draft, holder, priced.as_ref(), &key, render);
-            if ticket.is_given && is_whole_order { for_giver(ticket) } else { ticket }
+            ticket_message(draft, holder, priced.as_ref(), &key, render)
         };
         let tickets = if message.draw || drafts.len() > SIGNED_IN_PLACE_MAX {
             run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?
@@ -225,15 +224,6 @@ async fn run_blocking<T: Send + 'static>(
 ) -> Result<T, Status> {
     let result = tokio::task::spawn_blocking(work).await;
     result.map_err(|error| status::internal(&error.to_string()))?
-}
-
-/// Removes all that admits. A shop shows the whole order to its buyer, who has given this ticket away.
-fn for_giver(mut ticket: Ticket) -> Ticket {
-    let Ticket { code, drawn, typed_number, season_code, gift_card_code, medium, .. } = &mut ticket;
-    for secret in [code, drawn, typed_number, season_code, gift_card_code, medium] {
-        secret.clear();
-    }
-    Ticket { rotating: None, ..ticket }
 }
 
 /// Completes a draft. `render` says whether to draw the static code as SVG, and is `None` if the ticket has none.

@@ -222,7 +222,11 @@ impl Order {
         let details = details?;
         let contact = details.contact.clone().unwrap_or_default();
         let (link, is_owner) = presented.authorise(cx, &contact, details.email_changes)?;
-        let tickets = tickets?;
+        let mut tickets = tickets?;
+        for gift in tickets.iter_mut().filter(|ticket| ticket.is_given) {
+            (gift.code, gift.rotating) = (String::new(), None);
+            gift.typed_number.clear();
+        }
         Ok(Order { link, order: details.order.clone().unwrap_or_default(), details, contact, tickets, is_owner })
     }
 
