@@ -80,6 +80,7 @@ mod hold_add_ons;
 mod hold_at_counter;
 mod hold_for_order;
 mod hold_renewal;
+mod honour_gift_card;
 mod import;
 mod invite_renewals;
 mod issue_gift_cards;

@@ -55,6 +55,8 @@ pub struct Entry {
     pub written_off: i64,
     /// The payment from which the card was issued is disputed.
     pub is_disputed: bool,
+    /// The card has paid with money that is disputed or gone, so the order's tickets do not admit.
+    pub is_suspended: bool,
     /// The end of the code, if the event has generated it.
     ending: Option<[u8; 4]>,
     reservation: Option<Reservation>,
@@ -123,6 +125,9 @@ pub enum Reply {
     },
     /// Another event has issued this code.
     Duplicate,
+    Suspension {
+        is_suspended: bool,
+    },
 }
 
 /// The argument of `IssueGiftCards`.
@@ -137,12 +142,13 @@ pub enum Issue {
 }
 
 stored!(EntryKind: 1 Payment, 2 Sale, 3 Refund, 4 Import);
-stored!(Entry: kind credited debited written_off is_disputed ending reservation new_code);
+stored!(Entry: kind credited debited written_off [637: 1 is_suspended] is_disputed ending reservation new_code);
 stored!(NewCode: generation key ending);
 stored!(Reservation: hold limit request is_granted);
 stored!(GiftCards: organiser secret is_selling entries holds deadlines frozen_vouchers);
 stored!(Report: is_test is_selling unit entries is_complete);
-stored!(Reply: 1 Decided { request is_granted }, 2 Revoked { request }, 3 WriteOff { total }, 4 Duplicate);
+stored!(Reply: 1 Decided { request is_granted }, 2 Revoked { request }, 3 WriteOff { total }, 4 Duplicate,
+    5 Suspension { is_suspended });
 stored!(Issue: 1 Sell, 2 Convert { vouchers }, 3 Prepare);
 
 impl Entry {
@@ -307,6 +313,18 @@ impl Sale {
             Reply::Revoked { request } => self.revoke_gift_reservation(id, request),
             Reply::WriteOff { total } => self.write_off_gift_card(id, total),
             Reply::Duplicate => self.withdraw_imported_gift_card(id.1),
+            Reply::Suspension { is_suspended } => self.suspend_gift_payment(id, is_suspended),
+        }
+    }
+
+    pub(crate) fn is_gift_payment_suspended(&self, id: EntryId) -> bool {
+        self.gift_entry(id).is_some_and(|it| it.is_suspended)
+    }
+
+    fn suspend_gift_payment(&mut self, id @ (order, key): EntryId, is_suspended: bool) {
+        if self.gift_entry(id).is_some_and(|it| it.is_suspended != is_suspended) {
+            self.change_gift_entry(id, |it| it.is_suspended = is_suspended);
+            self.announce_suspension(FundSource::Voucher { key }, self.with_successors(order));
         }
     }
 }

@@ -211,7 +211,7 @@ impl CommandKind {
         use CommandKind::*;
         matches!(self as u8, 181..=219)
             || self.erases()
-            || matches!(self, ExpireHolds | SkipGap | NoteReading | CheckMailing | SuppressAddresses)
+            || matches!(self, ExpireHolds | SkipGap | NoteReading | CheckMailing | SuppressAddresses | HonourGiftCard)
     }
 }
 

@@ -15,6 +15,7 @@ mod refunds_due;
 mod replaced_refunds;
 mod sell;
 mod share;
+mod suspension;
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -44,6 +45,8 @@ pub struct Purchases {
     pub early_claims: BTreeMap<ShareId, Claim>,
     /// The refunds of each loan that a lost dispute has replaced.
     pub replaced: BTreeMap<ShareId, Vec<Span>>,
+    /// Needs `Feature::SuspendedTickets`.
+    pub suspensions: suspension::Suspensions,
 }
 
 /// What connects one order to other events.
@@ -130,7 +133,7 @@ pub enum SourceStatus {
     Lost,
 }
 
-stored!(Purchases: [632 bounded: 1 replaced] orders shares early_claims);
+stored!(Purchases: [632 bounded: 1 replaced, 2 suspensions] orders shares early_claims);
 stored!(Purchase: [633: 1 repayments] id parent earlier credit has_borrowed_transfer method terms children loans parked);
 stored!(Loan: id borrower source amount left claim on_hold);
 stored!(Share: lender order kind refund_due amount left status);

@@ -39,6 +39,7 @@ pub fn generate(d: &Draw<'_>) -> Option<()> {
             issue(d, Issue::Prepare)?;
             d.send(Service::RefundToGiftCard { order: d.order()?, places: d.places() })
         }
+        (2, Some(card)) if d.one_in(2) => organiser.send(Service::HonourGiftCard { is_test: false, number: card.number, is_honoured: d.one_in(2) }),
         (2, Some(card)) => organiser.send(Service::BlockGiftCard { is_test: false, number: card.number, is_blocked: d.one_in(2) }),
         _ => spend(d),
     }

@@ -50,6 +50,9 @@ macro_rules! with_organiser_commands {
         205 BlockGiftCard "block_gift_card" Operator Neither Remembered Other 4 =>
             { is_test: bool, number: u32, is_blocked: bool }
             seasons: Ok(()), apply: $sale.block_gift_card(*is_test, *number, *is_blocked);
+        247 HonourGiftCard "honour_gift_card" Operator Neither Remembered Other 5 =>
+            { is_test: bool, number: u32, is_honoured: bool }
+            seasons: Ok(()), apply: $sale.honour_gift_card(*is_test, *number, *is_honoured);
         206 CreateMailing "create_mailing" Operator Neither Repeated Other 4 =>
             { content: Box<crate::organiser::mailings::Content> }
             seasons: Ok(()), apply: $sale.create_mailing(content);

@@ -73,6 +73,7 @@ impl Sale {
         self.change_charge(order, index, |charge| charge.pay_manually(refund, needs_refusal, now_ms));
         self.mark_order_changed(order);
         self.notify(order, OutboxTopic::PaymentChanged);
+        self.review_open_debits(order);
         no_seats()
     }
 }

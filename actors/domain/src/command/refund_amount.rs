@@ -31,7 +31,7 @@ impl Sale {
         check_len(earlier.count().saturating_add(1), REFUNDS_MAX)?;
         let mut funds = [self.funds(order), money.kept].concat();
         funds.extend(money.premium.map(|premium| premium.fund));
-        if self.is_disputed(order) || funds.iter().any(|fund| self.has_open_dispute(fund.source)) {
+        if self.is_refund_disputed(order) || funds.iter().any(|fund| self.has_open_dispute(fund.source)) {
             return Err(Rejection::OrderDisputed);
         }
         funds.retain(|fund| !self.has_lost_dispute(fund.source));

@@ -20,7 +20,7 @@ impl Sale {
     pub(super) fn check_staff_refund(&self, order: OrderId, places: &[u16]) -> Result<Removal, Rejection> {
         self.check_credited(order)?;
         let plan = self.check_take_back(order, places)?;
-        if self.has(Feature::DisputeSettlement) && self.is_disputed(order) {
+        if self.has(Feature::DisputeSettlement) && self.is_refund_disputed(order) {
             return Err(Rejection::OrderDisputed);
         }
         Ok(plan)

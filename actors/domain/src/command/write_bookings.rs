@@ -33,10 +33,17 @@ impl Sale {
         self.check_protocol_capacity()?;
 
         let now_ms = self.now_ms;
+        // A debit may stop naming an order.
+        let mut debited = self.debited_orders(bookings.iter());
         Arc::make_mut(&mut self.organiser_mut()?.bank).write(bookings, now_ms);
         self.store_booking_texts(texts);
         for booking in bookings {
             self.send_booking(booking);
+        }
+        // These follow the shares, so the tickets of an accepted reversal never admit in between.
+        debited.extend(self.debited_orders(bookings.iter()));
+        for order in debited {
+            self.send_open_debits(order);
         }
         no_seats()
     }

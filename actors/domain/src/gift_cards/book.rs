@@ -52,13 +52,15 @@ pub(super) struct Card {
     pub unit: Unit,
     pub issued_at_ms: u64,
     pub is_blocked: bool,
+    /// Staff have decided that the tickets which it has paid for admit, whatever happens to its own payment.
+    pub is_honoured: bool,
     /// Negative if money was taken back after it had been spent.
     pub balance: i64,
 }
 
 stored!(Books: live test sellers);
 stored!(Book: cards numbers liability entries by_event events awaited changed new_codes);
-stored!(Card: number unit issued_at_ms is_blocked balance);
+stored!(Card: number unit issued_at_ms [638: 1 is_honoured] is_blocked balance);
 
 impl Books {
     pub(super) fn book(&self, is_test: bool) -> &Book {
@@ -147,7 +149,8 @@ impl Book {
                 let last = self.numbers.range(0, u32::MAX).next_back();
                 let number = last.map_or(1, |(number, _)| number.saturating_add(1));
                 self.numbers.set(number, key);
-                self.cards.set(key, Card { number, unit, issued_at_ms: now_ms, is_blocked: false, balance: 0 });
+                let (is_blocked, is_honoured) = (false, false);
+                self.cards.set(key, Card { number, unit, issued_at_ms: now_ms, is_blocked, is_honoured, balance: 0 });
             }
             _ => return false,
         }
@@ -205,6 +208,30 @@ impl Book {
             }
         }
     }
+
+    /// Suspends all of a card's payments while its own is disputed, and afterwards the latest ones that it cannot cover.
+    fn suspend_payments(&self, key: CardKey, outbox: &mut Outbox) {
+        let (mut payments, issues): (Vec<_>, Vec<_>) =
+            self.entries_of(key).partition(|(_, it)| it.kind == EntryKind::Payment);
+        // A deficit from a loss of data or from an undone import is not the buyer's doing.
+        let taken_back = sum(issues.iter().filter(|(_, it)| it.kind != EntryKind::Import).map(|(_, it)| it.debited));
+        let mut uncovered = match self.cards.get(key).filter(|it| !it.is_honoured) {
+            Some(_) if issues.iter().any(|(_, it)| it.is_disputed) => i64::MAX,
+            Some(card) => card.balance.saturating_neg().min(taken_back),
+            None => 0,
+        };
+        // An order's ID begins with its time.
+        payments.sort_by_key(|((_, order), _)| core::cmp::Reverse(*order));
+        for ((event, order), entry) in payments {
+            let is_suspended = uncovered > 0 && entry.net() < 0;
+            uncovered = uncovered.saturating_add(entry.net().min(0));
+            // The debits of a deleted event stay in the book.
+            if is_suspended != entry.is_suspended && self.events.range(event..=event).next().is_some() {
+                let reply = Reply::Suspension { is_suspended };
+                outbox.push((event, Message::GiftCardReply { id: (order, key), reply }));
+            }
+        }
+    }
 }
 
 fn granted_entry(packet: &Packet) -> Option<EntryId> {
@@ -224,6 +251,7 @@ impl Batch {
 
 impl Sale {
     fn change_gift_book(&mut self, is_test: bool, change: impl FnOnce(&mut Book, &mut Outbox)) {
+        let suspends = self.has(crate::features::Feature::SuspendedTickets);
         let Ok(organiser) = self.organiser_mut() else {
             return;
         };
@@ -234,6 +262,9 @@ impl Sale {
             && let Some(key) = book.changed.pop_first()
         {
             book.decide(key, &mut outbox);
+            if suspends {
+                book.suspend_payments(key, &mut outbox);
+            }
         }
         for (event, message) in outbox {
             self.send(event, message);
@@ -307,14 +338,34 @@ impl Sale {
         }
     }
 
+    fn gift_card_key(&self, is_test: bool, number: u32) -> Result<CardKey, Rejection> {
+        let book = self.organiser().map(|it| it.gift_cards.book(is_test));
+        book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)
+    }
+
+    pub(crate) fn set_gift_card_honoured(
+        &mut self,
+        is_test: bool,
+        number: u32,
+        is_honoured: bool,
+    ) -> Result<(), Rejection> {
+        let key = self.gift_card_key(is_test, number)?;
+        self.change_gift_book(is_test, |book, _| {
+            if let Some(card) = book.cards.get(key) {
+                book.cards.set(key, Card { is_honoured, ..card });
+                book.changed.insert(key);
+            }
+        });
+        Ok(())
+    }
+
     pub(crate) fn set_gift_card_blocked(
         &mut self,
         is_test: bool,
         number: u32,
         is_blocked: bool,
     ) -> Result<(), Rejection> {
-        let book = self.organiser().map(|it| it.gift_cards.book(is_test));
-        let key = book.and_then(|it| it.numbers.get(number)).ok_or(Rejection::UnknownVoucher)?;
+        let key = self.gift_card_key(is_test, number)?;
         let revokes = is_blocked && self.has(crate::features::Feature::BlockedReservations);
         self.change_gift_book(is_test, |book, outbox| {
             if let Some(card) = book.cards.get(key) {

@@ -165,7 +165,7 @@ impl Sale {
         let Some(charge) = self.charge_of(FundSource::Payment { order: payment }) else {
             return;
         };
-        let is_disputed = charge.is_disputed();
+        let is_disputed = charge.is_disputed() || self.is_suspended(payment, FundSource::Payment { order: payment });
         let mut lost = if charge.is_lost() { charge.disputed() } else { 0 };
         for order in self.orders_funded_by(payment) {
             if let Some((code, value)) = self.refund_gift_card(order) {

@@ -41,6 +41,7 @@ pub struct CardView {
     pub unit: Unit,
     pub issued_at_ms: u64,
     pub is_blocked: bool,
+    pub is_honoured: bool,
     /// Its value before any spending.
     pub issued: i64,
     /// It includes what is reserved.
@@ -67,7 +68,7 @@ pub struct CardPage {
     pub sellers: BTreeSet<SaleId>,
 }
 
-stored!(CardView: key number unit issued_at_ms is_blocked issued balance entries);
+stored!(CardView: key number unit issued_at_ms [639: 1 is_honoured] is_blocked issued balance entries);
 stored!(FindCards: is_test keys);
 stored!(ListCards: is_test up_to);
 stored!(CardPage: liability cards sellers);
@@ -129,6 +130,7 @@ impl Book {
             unit: card.unit,
             issued_at_ms: card.issued_at_ms,
             is_blocked: card.is_blocked,
+            is_honoured: card.is_honoured,
             issued: sum(issues.map(|(_, it)| it.net())),
             balance: card.balance.max(0),
             entries,

@@ -3,6 +3,7 @@
 //! Recognising a booking takes heuristics, which stay out of the log. A node reads the bookings that could be the same,
 //! decides, and writes its result on condition that the book's version is unchanged.
 
+mod debits;
 mod event;
 mod texts;
 
@@ -297,8 +298,12 @@ impl Sale {
 
     pub(crate) fn restate_bookings(&mut self, since_ms: u64) {
         if let Some(book) = self.organiser().map(|it| Arc::clone(&it.bank)) {
-            for (_, booking) in book.bookings.iter().filter(|it| it.0 >= since_ms) {
+            let recent = || book.bookings.iter().filter(|it| it.0 >= since_ms).map(|(_, booking)| booking);
+            for booking in recent() {
                 self.send_booking(booking);
+            }
+            for order in self.debited_orders(recent()) {
+                self.send_open_debits(order);
             }
         }
     }

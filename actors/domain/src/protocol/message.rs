@@ -70,6 +70,20 @@ pub enum Message {
         id: u128,
         share: crate::organiser::bank::Share,
     },
+    /// From an organiser to an event: all undecided debits that concern an order, as positive amounts.
+    OpenDebits {
+        order: crate::ids::OrderId,
+        debits: Vec<crate::orders::Money>,
+    },
+    /// Asks an organiser for them, after a loss of data.
+    OpenDebitsRequest {
+        order: crate::ids::OrderId,
+    },
+    /// From a lender to its borrower.
+    ShareSuspension {
+        id: crate::purchase::ShareId,
+        is_suspended: bool,
+    },
     /// From an event to the directory.
     DirectoryEntry {
         entry: DirectoryEntry,
@@ -183,6 +197,9 @@ stored!(Message:
     74 ReverseOrphan { id },
     165 BankShare { id currency share [1 booked_on] },
     166 BankShareRefused { id share },
+    167 OpenDebits { order debits },
+    168 OpenDebitsRequest { order },
+    169 ShareSuspension { id is_suspended },
     65 Basket { basket update },
     66 ShareRefundDue { id due },
 );
@@ -205,6 +222,9 @@ impl Sale {
                 self.receive_bank_share((from, id), currency, share, booked_on, changes)
             }
             Message::BankShareRefused { id, share } => self.reopen_booking(id, &share),
+            Message::OpenDebits { order, debits } => self.receive_open_debits(from, order, debits),
+            Message::OpenDebitsRequest { order } => self.send_open_debits((from, order)),
+            Message::ShareSuspension { id, is_suspended } => self.receive_share_suspension(id, is_suspended),
             Message::DirectoryEntry { .. } => {}
             Message::GiftCardReport { report } => self.receive_gift_report(from, &report),
             Message::GiftCardReply { id, reply } => self.receive_gift_reply(id, reply),

@@ -56,6 +56,11 @@ impl Sale {
                 on_hold: 0,
             });
         }
+        for loan in Vec::from_iter(self.loans(own.1).iter().copied().filter(|it| it.borrower == borrower)) {
+            if self.is_suspended(own.1, loan.source) {
+                self.send_suspension(own.1, loan);
+            }
+        }
     }
 
     pub(super) fn put_loan(&mut self, order: OrderId, loan: Loan) {

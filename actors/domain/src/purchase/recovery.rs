@@ -29,6 +29,7 @@ impl Sale {
             }
         }
         self.send_share_balances(purchases.shares.clone());
+        self.restate_suspensions(&purchases);
         if self.after_sale_header().status == EventStatus::Cancelled {
             for order in purchases.orders.keys() {
                 if self.order_history(*order).and_then(|it| it.ending) == Some(OrderEnding::EventCancelled) {
@@ -61,6 +62,7 @@ impl Sale {
     pub fn reinstate_purchases(&mut self, recorded: &Extensions, is_reinstated: impl Fn(OrderId) -> bool) {
         self.extensions.shares.reinstate_moved(&recorded.shares);
         let recorded = &recorded.purchases;
+        self.reinstate_suspensions(recorded, &is_reinstated);
         for (order, purchase) in recorded.orders.iter().filter(|(it, _)| is_reinstated(**it)) {
             let mut purchase = Purchase::clone(purchase);
             // Keep what has happened since the restore.

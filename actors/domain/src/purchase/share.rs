@@ -67,8 +67,12 @@ impl Sale {
 
     /// Returns the order that got a share, and those that it was exchanged for in this event.
     pub(super) fn share_holders(&self, source: FundSource) -> Vec<OrderId> {
-        let mut holders = Vec::new();
-        let mut unvisited = Vec::from_iter(self.borrowed(source).map(|it| it.order));
+        self.borrowed(source).map_or_else(Vec::new, |it| self.with_successors(it.order))
+    }
+
+    /// Returns an order, and those that it was exchanged for in this event.
+    pub(crate) fn with_successors(&self, order: OrderId) -> Vec<OrderId> {
+        let (mut holders, mut unvisited) = (Vec::new(), vec![order]);
         while let Some(order) = unvisited.pop() {
             let exchanges = self.after_sale_record(order).into_iter().flat_map(|it| &it.exchanges);
             unvisited.extend(exchanges.map(|(_, new)| *new));

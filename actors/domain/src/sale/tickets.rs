@@ -134,17 +134,28 @@ impl Sale {
         self.after_sale.ticket_records.indexed_under(key, from)
     }
 
-    /// Returns whether some of the money that pays for an order is disputed.
+    /// Returns whether some of the money that pays for an order is disputed or suspended.
     pub fn is_disputed(&self, order: OrderId) -> bool {
-        let premium = self.premium_source(order);
-        if premium.is_some_and(|source| self.has_open_dispute(source)) {
+        self.has_disputed_source(order, |source| self.is_suspended(order, source))
+    }
+
+    /// Works like `is_disputed`, but ignores gift cards: a refund to one makes up for what was taken back.
+    pub(crate) fn is_refund_disputed(&self, order: OrderId) -> bool {
+        self.has_disputed_source(order, |source| {
+            self.is_suspended(order, source) && self.source_kind(source) != crate::purchase::SourceKind::Voucher
+        })
+    }
+
+    fn has_disputed_source(&self, order: OrderId, is_suspended: impl Fn(FundSource) -> bool) -> bool {
+        let is_open = |source| self.has_open_dispute(source) || is_suspended(source);
+        if self.premium_source(order).is_some_and(is_open) {
             return true;
         }
         self.funds(order).iter().any(|fund| {
             // A lost dispute or a refund cancels a season ticket only after its current two-phase commit has finished.
             // Until then, the ticket counts as disputed.
             let is_season = matches!(fund.source, FundSource::Share { .. });
-            self.has_open_dispute(fund.source)
+            is_open(fund.source)
                 || is_season
                     && (self.has_lost_dispute(fund.source) || self.season(order).is_some_and(|it| it.is_refunded()))
         })

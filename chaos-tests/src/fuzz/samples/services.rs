@@ -311,13 +311,14 @@ pub(super) fn invoices() -> [Service; 4] {
 }
 
 #[rustfmt::skip] // One command a line.
-pub(super) fn gift_cards() -> [Service; 4] {
+pub(super) fn gift_cards() -> [Service; 5] {
     let (organiser, order) = (onsale_domain::ids::SaleId::of_organiser("opera", 0), onsale_domain::ids::OrderId(1));
     [
         Service::IssueGiftCards { organiser, secret: [7; 32], issue: onsale_domain::gift_cards::Issue::Convert { vouchers: vec![5] } },
         Service::ReserveGiftCard { hold: onsale_domain::ids::HoldId(1), order, organiser, card: 5, amount_max: 500 },
         Service::RefundToGiftCard { order, places: vec![0] },
         Service::BlockGiftCard { is_test: false, number: 1, is_blocked: true },
+        Service::HonourGiftCard { is_test: false, number: 1, is_honoured: true },
     ]
 }
 
