@@ -178,7 +178,7 @@ features! {
     5 SuppressedAddresses "An address that a mail server refuses for good gets no more campaigns.";
     5 RetriedWebhooks "An entry that a partner's webhook refuses is sent again for three days.";
     5 AllLateRecipients "A message reaches everybody who buys while it is sent.";
-    5 ProvisionalDates "While the clock awaits confirmation, orders, invoices and books are dated by the system clock.";
+    5 ProvisionalDates "While the clock awaits confirmation, orders, invoices and books are dated by the system clock, and discounts end by it.";
     5 ExpiringTexts "Notes, references, receipts and the names of groups are erased when the retention of contacts ends.";
     5 RetentionByOrder "The retention of personal data counts from each order's own time slot or membership card.";
     5 AwaitedMailServer "The first mail server joins the destinations that a policy listed while there was none.";

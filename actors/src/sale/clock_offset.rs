@@ -7,8 +7,8 @@ use onsale_domain::command::Service;
 use super::owner::{Owner, State};
 
 impl Owner {
-    /// Proposes the present offset if the sale has another. Unless calls follow, it only corrects an earlier one, so
-    /// that a jump of the clock writes nothing to idle events.
+    /// Proposes the present offset if the sale has another. A jump of the clock writes nothing to an idle event,
+    /// unless it ends a discount that quotes would otherwise still show.
     pub(super) fn sync_clock_offset(&mut self, has_calls: bool) {
         let State::Live { sale, .. } = &self.state else {
             return;
@@ -18,7 +18,11 @@ impl Owner {
             _ => sale.extensions().clock_offsets.current_ms(),
         };
         let clock = &self.context.clock;
-        if (recorded_ms == 0 && !has_calls) || self.term.is_none() || self.stalled.is_some() || !clock.is_set() {
+        let ends_discount = |at_ms| {
+            sale.price_list().is_some_and(|(_, it)| it.list.terms.ending_between(clock.now_ms(), at_ms) != 0)
+        };
+        let is_needed = recorded_ms > 0 || has_calls || clock.unconfirmed_ms().is_some_and(ends_discount);
+        if !is_needed || self.term.is_none() || self.stalled.is_some() || !clock.is_set() {
             return;
         }
         let offset_ms = clock.unconfirmed_ms().map_or(0, |at_ms| at_ms.saturating_sub(clock.now_ms()));

@@ -172,6 +172,7 @@ impl Sale {
         let allowances = if may_be_shared { self.allowances(cmd.hold) } else { Vec::new() };
         let query = PriceQuery {
             now_ms: self.now_ms,
+            date_ms: self.date_of(self.now_ms),
             channel: request.channel,
             buyer: self.seating.buyer(request.partner, cmd.buyer),
             options,
@@ -180,12 +181,13 @@ impl Sale {
             add_ons: &self.add_ons(),
             allowances: &allowances,
         };
+        let old_date_ms = old_price.map_or(0, |it| self.date_of(it.at_ms));
         let Some(prices) = self.orders.prices_mut() else {
             return Ok(None);
         };
         let mut price = match old_price {
             None => prices.check(&query)?,
-            Some(old_price) => prices.check_change(&query, old_price)?,
+            Some(old_price) => prices.check_change(&query, (old_price, old_date_ms))?,
         };
         if self.is_season_with_presale(options) {
             self.check_season_presale(request, cmd.hold, price.get())?;

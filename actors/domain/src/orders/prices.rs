@@ -71,6 +71,8 @@ pub(crate) struct Prices {
 #[derive(Clone, Copy)]
 pub(crate) struct PriceQuery<'a> {
     pub(crate) now_ms: u64,
+    /// See `Basket::date_ms`.
+    pub(crate) date_ms: u64,
     pub(crate) channel: ChannelId,
     pub(crate) buyer: Buyer,
     pub(crate) options: &'a PurchaseOptions,
@@ -499,8 +501,8 @@ impl Prices {
 
 impl<'a> PriceQuery<'a> {
     fn basket(&self, stock: &'a [RuleStock]) -> Basket<'a> {
-        let PriceQuery { now_ms, channel, buyer: _, options, spots, fares, add_ons, allowances: _ } = *self;
-        Basket { now_ms, channel, options, spots, fares, add_ons, stock }
+        let PriceQuery { now_ms, date_ms, channel, buyer: _, options, spots, fares, add_ons, allowances: _ } = *self;
+        Basket { now_ms, date_ms, channel, options, spots, fares, add_ons, stock }
     }
 }
 

@@ -79,6 +79,7 @@ impl List {
         channel: ChannelId,
         add_ons: &[PriceLocation],
         by_place_only: bool,
+        date_ms: u64,
     ) -> Price {
         for ((number, rule), limits) in (0_u8..).zip(&self.terms.rules).zip(&self.limits) {
             if !(by_place_only && rule.sections.is_empty())
@@ -88,6 +89,7 @@ impl List {
                 new.price.eligible_rules |= bit(number);
             }
         }
+        new.price.eligible_rules &= !self.terms.ending_between(new.price.at_ms, date_ms);
         let sections = Vec::from_iter(new.sections.into_iter().map(Some));
         self.price_remaining(&new.price, &sections, channel, &[], add_ons)
     }
@@ -101,9 +103,10 @@ impl List {
         new: &PriceWithSections,
         newer: &List,
         shared_budgets: &[u8],
+        date_ms: u64,
     ) -> Option<Price> {
         let (old, old_sections) = (&old.price, &old.sections);
-        let gainable = self.gainable_rules(old, newer, new.price.at_ms);
+        let gainable = self.gainable_rules(old, newer, date_ms);
         // Start from the new list prices, with the ticket types renumbered for this list.
         let undiscounted = |(priced, price): (&PricedTicket, i64)| {
             let id = &newer.types.get(usize::from(priced.kind))?.id;

@@ -156,6 +156,14 @@ impl Terms {
         }
     }
 
+    /// Returns the rules that end after one time, and by a later one.
+    pub fn ending_between(&self, now_ms: u64, later_ms: u64) -> u64 {
+        if later_ms <= now_ms {
+            return 0;
+        }
+        self.select(|_, rule| now_ms < rule.until_ms && rule.until_ms <= later_ms)
+    }
+
     fn select(&self, mut predicate: impl FnMut(u8, &Rule) -> bool) -> u64 {
         let all = self.rules_in_mask(u64::MAX);
         let selected = all.filter(|(number, rule)| predicate(*number, rule));

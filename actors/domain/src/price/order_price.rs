@@ -56,6 +56,8 @@ pub struct AppliedDiscount {
 #[derive(Clone, Copy, Debug)]
 pub struct Basket<'a> {
     pub now_ms: u64,
+    /// The system time, which is later while `now_ms` is provisional. A discount ends by either.
+    pub date_ms: u64,
     pub channel: ChannelId,
     /// The buyer's choices, such as ticket types and promo codes.
     pub options: &'a PurchaseOptions,
@@ -144,7 +146,7 @@ impl List {
         scratch: &mut Scratch,
         mut on_step: impl FnMut(Step),
     ) -> Result<Price, PricingError> {
-        let Basket { now_ms, channel, options, spots, fares, add_ons, stock } = *basket;
+        let Basket { now_ms, date_ms, channel, options, spots, fares, add_ons, stock } = *basket;
         let kinds = self.kinds(options, spots.len())?;
         let mut tickets = Vec::with_capacity(kinds.len());
         for (spot, kind) in spots.iter().zip(kinds.iter().copied()) {
@@ -164,11 +166,17 @@ impl List {
         }
         let mut codes = book.enter(self, &options.codes, &kinds, allowances)?;
         self.check_buyer(&kinds, options, channel, now_ms, &codes)?;
-        let mut price =
-            Price { at_ms: now_ms, eligible_rules: self.eligible_rules(options, channel, &codes), ..Price::default() };
+        let eligible = self.eligible_rules(options, channel, &codes);
+        let ended = eligible & self.terms.ending_between(now_ms, date_ms);
+        let mut price = Price { at_ms: now_ms, eligible_rules: eligible & !ended, ..Price::default() };
         let inputs = RuleInputs { now_ms, eligible_rules: price.eligible_rules, stock: &stock, is_remainder: false };
         self.apply_discounts(&mut price, tickets, &inputs, add_ons, scratch, &mut |step| {
-            on_step(codes.explain(step, self))
+            on_step(match step {
+                Step::Skipped { rule, .. } if ended & super::discount::bit(rule) != 0 => {
+                    Step::Skipped { rule, why: super::Skip::Time }
+                }
+                _ => codes.explain(step, self),
+            })
         });
         price.codes = codes;
         self.recompute_totals(&mut price, channel);

@@ -208,6 +208,7 @@ impl Sale {
         let fares = self.fares(spots, self.trip(options)?);
         let request = PriceQuery {
             now_ms: self.now_ms.max(now_ms),
+            date_ms: self.date_of(self.now_ms.max(now_ms)),
             channel,
             buyer: self.seating.buyer(partner, buyer),
             options,

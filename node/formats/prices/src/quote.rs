@@ -190,6 +190,7 @@ impl Preview {
         let (list, channel) = (&self.list, self.channel);
         let basket = Basket {
             now_ms: self.now_ms,
+            date_ms: self.now_ms,
             channel,
             options: &self.options,
             spots: &self.locations,

@@ -49,6 +49,7 @@ fn total(list: &List, tickets: &[Ticket]) -> i64 {
     let spot = |&(category, _): &Ticket| PriceLocation { category, section: Some(u16::from(category == 1)) };
     let basket = Basket {
         now_ms: 1,
+        date_ms: 1,
         channel: ChannelId(0),
         options: &PurchaseOptions { tickets: tickets.iter().map(choice).collect(), ..PurchaseOptions::default() },
         spots: &tickets.iter().map(spot).collect::<Vec<_>>(),

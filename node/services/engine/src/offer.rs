@@ -39,6 +39,8 @@ pub struct Offer {
     closes_ms: u64,
     /// The present, or the opening of an announced sale.
     from_ms: u64,
+    /// See `Basket::date_ms`.
+    date_ms: u64,
     buyer: PurchaseOptions,
 }
 
@@ -107,9 +109,10 @@ impl Offer {
             },
             closes_ms: sale.sale_closes_ms().unwrap_or(u64::MAX),
             from_ms: 0,
+            date_ms: 0,
             buyer: PurchaseOptions::default(),
         };
-        offer.from_ms = offer.at_ms;
+        (offer.from_ms, offer.date_ms) = (offer.at_ms, sale.date_of(offer.at_ms));
         offer.for_member(ShortString::default())
     }
 
@@ -292,6 +295,7 @@ impl Offer {
         };
         let basket = Basket {
             now_ms,
+            date_ms: self.date_ms,
             channel: self.channel,
             options: &options,
             spots: &[price_location(single.place)],

@@ -73,9 +73,10 @@ impl Sale {
             return price;
         };
         let sections = self.sections_in(places);
+        let date_ms = self.date_of(price.at_ms);
         let located = PriceWithSections { price, sections };
         let by_place_only = !self.has(Feature::ExchangeAtPublicPrice);
-        let mut price = prices.list.price_with_public_rules(located, channel, &self.add_ons(), by_place_only);
+        let mut price = prices.list.price_with_public_rules(located, channel, &self.add_ons(), by_place_only, date_ms);
         // The tickets keep their types, which may have needed a code.
         if let Some(old) = self.listed_price_of_order(old.order.id) {
             price.codes.inherit(&old.price.codes);
@@ -168,7 +169,8 @@ impl Sale {
         let newer = self.price_list_of(new.price.version)?;
         let list = &priced.price_list.list;
         let shared_budgets = self.orders.prices()?.shared_budgets(list);
-        let mut price = list.carry_over_discounts(prior, new, &newer.list, &shared_budgets)?;
+        let date_ms = self.date_of(new.price.at_ms);
+        let mut price = list.carry_over_discounts(prior, new, &newer.list, &shared_budgets, date_ms)?;
         list.inherit_marks(&prior.price, &mut price, channel);
         if price.origin > 0 {
             let mut after = self.remaining_tickets(&old);

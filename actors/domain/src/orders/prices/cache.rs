@@ -25,6 +25,7 @@ pub(super) struct PriceCache {
 struct Entry {
     version: u32,
     now_ms: u64,
+    date_ms: u64,
     channel: ChannelId,
     /// `None` stands for the default, which most buyers have.
     options: Option<PurchaseOptions>,
@@ -68,6 +69,7 @@ impl Prices {
         // Without `..`, a new input does not compile until it is part of the key.
         let PriceQuery {
             now_ms,
+            date_ms,
             channel,
             // The buyer affects the price only through the stock.
             buyer: _,
@@ -88,7 +90,7 @@ impl Prices {
         let current = self.versions.last().ok_or(Rejection::NoPrices)?;
         let options = Some(options).filter(|options| !options.is_default());
         let hit = self.cache.entries.find(|entry| {
-            (entry.now_ms, entry.version, entry.channel) == (now_ms, version, channel)
+            (entry.now_ms, entry.date_ms, entry.version, entry.channel) == (now_ms, date_ms, version, channel)
                 && entry.spots == spots
                 && entry.options.as_ref() == options
                 && entry.fares.iter().eq(fares)
@@ -109,6 +111,7 @@ impl Prices {
         self.cache.entries.add(Entry {
             version,
             now_ms,
+            date_ms,
             channel,
             options: options.cloned(),
             spots: spots.to_vec(),

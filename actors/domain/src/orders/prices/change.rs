@@ -20,17 +20,17 @@ impl Prices {
         }
     }
 
-    /// Prices a hold's new contents by the list and the time of its `earlier` price, unless they cost less now.
+    /// Prices a hold's new contents by the list, time and date of its `earlier` price, unless they cost less now.
     ///
     /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can
     /// stay in a hold, but the hold gets no more of it.
     #[cold]
-    pub(crate) fn check_change(&self, query: &PriceQuery<'_>, earlier: &Price) -> Result<NewPrice, Rejection> {
+    pub(crate) fn check_change(&self, query: &PriceQuery<'_>, (earlier, date_ms): (&Price, u64)) -> Result<NewPrice, Rejection> {
         let Price { version, at_ms, .. } = *earlier;
         let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut stock = Vec::new();
         self.count_stock(version, Some(query.buyer), &[], &mut stock);
-        let basket = Basket { now_ms: at_ms, ..query.basket(&stock) };
+        let basket = Basket { now_ms: at_ms, date_ms, ..query.basket(&stock) };
         // `locked` is the price under the hold's original list and time, and `now` is what a new hold would cost.
         let locked = list.price_with_codes(&self.codes, query.allowances, &basket, &mut Scratch::default(), |_| {});
         let current = &self.list(self.version()).ok_or(Rejection::NoPrices)?.list;
