@@ -264,6 +264,7 @@ fn prices(c: &mut Criterion) {
         min_total: 1_000,
         best_of: None,
         gives_rest: false,
+        tickets_per_use: None,
     });
     let terms = Terms::new(1, 100, rules.collect()).unwrap();
     let context = RuleInputs { now_ms: 1, eligible_rules: u64::MAX, stock: &[], is_remainder: false };

@@ -89,6 +89,9 @@ pub struct Rule {
     pub best_of: Option<u8>,
     /// Whether to grant the rest of the budget when it does not cover the full discount.
     pub gives_rest: bool,
+    /// The most tickets of an order that it covers, the most expensive first. It has no effect on a fixed amount. Needs
+    /// `Feature::TicketsPerUse`.
+    pub tickets_per_use: Option<u16>,
 }
 
 /// Lets an add-on follow the time slot of the ticket that it is bought with. Both lists are sorted sections.
@@ -272,6 +275,13 @@ impl Terms {
             rule.add_on_slots = slots;
         }
         self
+    }
+
+    /// Lets a rule cover any number of tickets.
+    pub fn remove_ticket_limit(&mut self, rule: usize) {
+        if let Some(rule) = self.rules.get_mut(rule) {
+            rule.tickets_per_use = None;
+        }
     }
 
     /// Returns whether the list uses the current arithmetic. This is stored per list, so an order that was priced

@@ -54,6 +54,7 @@ fn rule(kind: Kind) -> Rule {
         min_total: 0,
         best_of: None,
         gives_rest: false,
+        tickets_per_use: None,
     }
 }
 

@@ -76,6 +76,7 @@ impl Case<'_> {
                 }) as u8
             }),
             gives_rest: rule["give_rest"] == true,
+            tickets_per_use: None,
             ..plain_rule(parse_kind(rule))
         });
         let step = case["step"].as_i64().unwrap_or(1);
@@ -249,6 +250,7 @@ fn plain_rule(kind: Kind) -> Rule {
         min_total: 0,
         best_of: None,
         gives_rest: false,
+        tickets_per_use: None,
     }
 }
 
@@ -289,6 +291,7 @@ fn any_rule() -> impl Strategy<Value = Rule> {
             min_total,
             best_of,
             gives_rest,
+            tickets_per_use: None,
             ..plain_rule(kind)
         }
     })

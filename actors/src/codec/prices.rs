@@ -198,6 +198,7 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         min_total,
         best_of,
         gives_rest,
+        tickets_per_use,
     } = rule;
     let Limits { id, audience: buyers, budget, uses, uses_per_buyer, reopens } = limits;
     let kind = match kind {
@@ -233,6 +234,7 @@ fn rule_to_proto(rule: &Rule, limits: &Limits) -> log::PriceRule {
         min_total: *min_total,
         best_of: best_of.map(u32::from),
         gives_rest: *gives_rest,
+        tickets_per_use: tickets_per_use.map(u32::from),
         kind: Some(kind),
     }
 }
@@ -255,6 +257,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         min_total,
         best_of,
         gives_rest,
+        tickets_per_use,
         kind,
     } = stored;
     let kind = match kind.as_ref()? {
@@ -294,6 +297,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
             None => None,
         },
         gives_rest: *gives_rest,
+        tickets_per_use: tickets_per_use.map(u16::try_from).transpose().ok()?,
     };
     let limits = Limits {
         id: id.clone(),

@@ -20,6 +20,7 @@ pub fn list(number: u8, categories: u16) -> Arc<PriceList> {
         min_total: 0,
         best_of: None,
         gives_rest: number % 2 == 1,
+        tickets_per_use: None,
     };
     let limits = |id: &str, budget, uses, uses_per_buyer| Limits {
         id: id.to_owned(),

@@ -32,6 +32,7 @@ fn list() -> List {
         min_total: 0,
         best_of: None,
         gives_rest: false,
+        tickets_per_use: None,
     };
     let mut list = List::plain(&[6_000, 6_000]);
     let mut child = list.types[0].clone();

@@ -164,6 +164,7 @@ impl List {
             let mut current = newer.terms.rules.iter().zip(&newer.limits);
             rule.min_count <= 1
                 && rule.min_total == 0
+                && rule.tickets_per_use.is_none()
                 && !limits.is_restricted()
                 && is_open(*number, rule, old.at_ms)
                 && is_open(*number, rule, now_ms)

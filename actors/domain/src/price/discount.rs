@@ -105,6 +105,7 @@ impl Rule {
     /// Returns whether the rule is a group offer, codes and limits aside.
     pub fn is_repeatable(&self) -> bool {
         self.min_total == 0
+            && self.tickets_per_use.is_none()
             && match self.kind {
                 Kind::Bundle { .. } | Kind::Cheapest { .. } => true,
                 Kind::Percent { .. } | Kind::Set { .. } | Kind::Amount { .. } => self.min_count > 1,
@@ -114,7 +115,7 @@ impl Rule {
 
     /// Returns whether a ticket's discount does not depend on the other tickets' prices.
     pub fn is_per_ticket(&self) -> bool {
-        self.min_total == 0 && matches!(self.kind, Kind::Percent { .. } | Kind::Set { .. })
+        self.min_total == 0 && self.tickets_per_use.is_none() && matches!(self.kind, Kind::Percent { .. } | Kind::Set { .. })
     }
 
     fn matches(&self, ticket: &Ticket) -> bool {

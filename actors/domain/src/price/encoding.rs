@@ -12,7 +12,8 @@ stored!(Audience: channels members codes uses_per_code);
 stored!(Fee: name amount share_ppm per tax_ppm channels types on_free_tickets by_post);
 stored!(FeePer: 1 Ticket, 2 Order);
 stored!(Limits: id audience budget uses uses_per_buyer reopens);
-stored!(Rule: kind types sections misses_slot add_on_slots from_ms until_ms min_count min_total best_of gives_rest);
+stored!(Rule: kind types sections misses_slot add_on_slots from_ms until_ms min_count min_total
+    [640: 1 tickets_per_use] best_of gives_rest);
 stored!(Kind: 1 Percent { off_ppm }, 2 Amount { off }, 3 Cheapest { group take off_ppm }, 4 First { until_sold price },
     5 Bundle { of price }, 6 Set { price });
 

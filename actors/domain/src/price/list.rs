@@ -189,6 +189,8 @@ impl List {
     pub fn level(&self) -> u32 {
         if self.presale_until_ms > 0 {
             Feature::Presale.level()
+        } else if self.terms.rules.iter().any(|it| it.tickets_per_use.is_some()) {
+            Feature::TicketsPerUse.level()
         } else if self.terms.is_corrected() || self.has_level_3_keys() {
             Feature::CorrectedPrices.level()
         } else {

@@ -71,9 +71,10 @@ impl Pricing<'_> {
         let is_matching = |item: &Item| item.matches & bit(rule_index) != 0;
         let matching = items.iter_mut().filter(|item| is_matching(item));
         let discount_to = |item: &Item, price: i64| terms.cap_discount(item, item.price.saturating_sub(price));
+        let most = rule.tickets_per_use.map_or(usize::MAX, usize::from);
         match rule.kind {
-            Kind::Percent { off_ppm } => percent(terms, matching, off_ppm),
-            Kind::Set { price } => matching.for_each(|item| item.offer = Some(discount_to(item, price))),
+            Kind::Percent { off_ppm } => percent(terms, matching.take(most), off_ppm),
+            Kind::Set { price } => matching.take(most).for_each(|item| item.offer = Some(discount_to(item, price))),
             Kind::First { until_sold, price } => {
                 // An early-bird tier. Tickets that remain after a return keep it, even if it has since sold out.
                 let is_remainder = self.inputs.is_remainder;
@@ -82,13 +83,13 @@ impl Pricing<'_> {
                     return Err(Skip::Budget);
                 }
                 let entitled = matching.filter(|item| !is_remainder || item.prior_rules & bit(rule_index) != 0);
-                for item in entitled.take(left as usize) {
+                for item in entitled.take(most.min(left as usize)) {
                     item.offer = Some(discount_to(item, price));
                 }
             }
             Kind::Cheapest { group, take, off_ppm } => {
                 let members = matching.filter(|item| item.counted_by & bit(rule_index) != 0);
-                cheapest(terms, members.collect(), group, take, off_ppm, budget)?;
+                cheapest(terms, members.take(most).collect(), group, take, off_ppm, budget)?;
             }
             Kind::Amount { off } => {
                 // As a group offer, the amount repeats for every `min_count` tickets. Otherwise it applies once.
@@ -106,7 +107,11 @@ impl Pricing<'_> {
                 let chosen = all.filter_map(|(at, item)| is_matching(item).then_some(at));
                 self.spread(amount, &chosen.collect::<Vec<_>>(), items);
             }
-            Kind::Bundle { price, .. } => self.bundle(rule.groups(rule_index, items), price, items, budget)?,
+            Kind::Bundle { price, .. } => {
+                let mut groups = rule.groups(rule_index, items);
+                groups.truncate(most.checked_div(groups.first().map_or(0, Vec::len)).unwrap_or(0));
+                self.bundle(groups, price, items, budget)?;
+            }
         }
         let offers = items.iter().filter_map(|item| item.offer);
         match offers.fold(0, i64::saturating_add) {

@@ -278,6 +278,7 @@ fn every_kind_of_rule() -> List {
         min_total: 4,
         best_of: Some(0),
         gives_rest: true,
+        tickets_per_use: None,
     };
     let mut list = List::plain(&[6_000, 4_000]);
     list.prices[1][0] = None;

@@ -102,6 +102,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         }),
         // Whether the rest of the budget is granted when it no longer covers a full discount.
         gives_rest: fields.get("give_rest").and_then(|flag| reader.flag(flag)).unwrap_or(false),
+        tickets_per_use: None,
     };
     let budget = fields.get("budget");
     let uses = fields.get("uses");

@@ -114,6 +114,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
         min_total,
         best_of,
         gives_rest,
+        tickets_per_use,
     } = rule;
     let (tag, parameters, amount): (u64, u64, i64) = match kind {
         Kind::Percent { off_ppm } => (1, u64::from(*off_ppm), 0),
@@ -141,6 +142,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
     words.add(*min_total as u64);
     hash_option(best_of.map(i64::from), words);
     words.add(u64::from(*gives_rest));
+    hash_unless_default(tickets_per_use, words);
     if let Some(add_ons) = add_on_slots {
         hash_numbers(&add_ons.untimed, words);
         hash_numbers(&add_ons.slots, words);

@@ -75,7 +75,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         VerifiedSignOn => vec![],
         TransfersOutlastDowntime => vec![],
         DailyQuotas => vec![],
-        SuspendedTickets => vec![],
+        SuspendedTickets | TicketsPerUse => vec![],
         ProviderComparison | RestatedEdits | LostSeasonParts => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
