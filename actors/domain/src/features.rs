@@ -186,6 +186,8 @@ features! {
     5 TransfersOutlastDowntime "A bank transfer whose grace period ends while the server is down keeps its seats for a day.";
     5 SuspendedTickets "Tickets do not admit while their bank transfer or their gift card's payment is taken back.";
     5 TicketsPerUse "A discount can be limited to a number of tickets in an order, and a single-use code is by default.";
+    5 OpeningNeedsPrices "A new real sale of an organiser opens by itself only once it has prices.";
+    5 HiddenGiftCodes "A new event returns the codes of a given ticket only to a call that names it.";
     5 DailyQuotas "A mail server has a daily quota, of which messages and campaigns leave a part for tickets.";
 }
 

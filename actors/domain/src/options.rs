@@ -17,11 +17,15 @@ pub struct EventOptions {
     pub reminder_ms: Option<u64>,
     /// The policy lists destinations, and the first mail server is to join them.
     pub awaits_mail_server: bool,
+    /// Outside test mode, neither its opening time nor its waiting room opens the sale before it has prices.
+    pub opening_needs_prices: bool,
+    /// A partner gets the codes of a ticket that was given away only by naming that ticket.
+    pub hides_given_codes: bool,
 }
 
 stored!(EventOptions:
     limits
-    [824: 1 awaits_mail_server]
+    [824: 1 awaits_mail_server, 2 opening_needs_prices, 3 hides_given_codes]
     waitlist_reserve_ms
     questions
     shows_season_code

@@ -18,9 +18,8 @@ impl Owner {
             _ => sale.extensions().clock_offsets.current_ms(),
         };
         let clock = &self.context.clock;
-        let ends_discount = |at_ms| {
-            sale.price_list().is_some_and(|(_, it)| it.list.terms.ending_between(clock.now_ms(), at_ms) != 0)
-        };
+        let ends_discount =
+            |at_ms| sale.price_list().is_some_and(|(_, it)| it.list.terms.ending_between(clock.now_ms(), at_ms) != 0);
         let is_needed = recorded_ms > 0 || has_calls || clock.unconfirmed_ms().is_some_and(ends_discount);
         if !is_needed || self.term.is_none() || self.stalled.is_some() || !clock.is_set() {
             return;

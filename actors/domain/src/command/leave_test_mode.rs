@@ -50,9 +50,9 @@ impl Sale {
         self.emit(changes, Fact::RulesSet);
         self.send_directory_entry();
         // Going live must not start selling. If the sales window has begun, an announced sale would open at once, so
-        // pause it instead.
+        // pause it instead. One that waits for prices stays announced, because it must not be resumed without them.
         let phase = match self.sale_opens_ms() {
-            Some(at_ms) if at_ms <= self.now_ms => Phase::Paused,
+            Some(at_ms) if at_ms <= self.now_ms && !self.awaits_prices() => Phase::Paused,
             _ => Phase::Announced,
         };
         self.set_phase(phase, changes);

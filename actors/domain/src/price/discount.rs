@@ -115,7 +115,9 @@ impl Rule {
 
     /// Returns whether a ticket's discount does not depend on the other tickets' prices.
     pub fn is_per_ticket(&self) -> bool {
-        self.min_total == 0 && self.tickets_per_use.is_none() && matches!(self.kind, Kind::Percent { .. } | Kind::Set { .. })
+        self.min_total == 0
+            && self.tickets_per_use.is_none()
+            && matches!(self.kind, Kind::Percent { .. } | Kind::Set { .. })
     }
 
     fn matches(&self, ticket: &Ticket) -> bool {

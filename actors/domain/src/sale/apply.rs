@@ -36,7 +36,11 @@ impl Sale {
             self.run_timers(request, changes);
         }
         let first_change = changes.len();
+        let awaited_prices = self.phase == crate::rejection::Phase::Announced && self.awaits_prices();
         let outcome = decide(self, request, changes);
+        if awaited_prices {
+            self.open_if_overdue(changes);
+        }
         if !self.protocol().orphans.is_empty() {
             self.settle_orphans(changes);
         }

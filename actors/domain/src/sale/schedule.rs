@@ -75,9 +75,22 @@ impl Sale {
     }
 
     pub(crate) fn open_if_due(&mut self, changes: &mut Vec<Change>) {
-        if self.phase == Phase::Announced && self.sale_opens_ms().is_some_and(|at_ms| at_ms <= self.now_ms) {
+        let is_due = self.sale_opens_ms().is_some_and(|at_ms| at_ms <= self.now_ms);
+        if self.phase == Phase::Announced && is_due && !self.awaits_prices() {
             self.set_phase(Phase::Open, changes);
         }
+    }
+
+    /// Returns whether the sale cannot open by itself, because it has no prices.
+    pub fn awaits_prices(&self) -> bool {
+        self.options().opening_needs_prices && self.orders.prices().is_none() && !self.rules().test_mode
+    }
+
+    /// Makes up for an opening that has waited for prices.
+    #[cold]
+    pub(crate) fn open_if_overdue(&mut self, changes: &mut Vec<Change>) {
+        self.open_if_due(changes);
+        self.open_with_room(changes);
     }
 
     /// Returns the time from which deadlines count back: the section's slot, or else the event's last known start, or 0.

@@ -26,7 +26,10 @@ impl Sale {
     }
 
     pub(crate) fn open_with_room(&mut self, changes: &mut Vec<Change>) {
-        if self.phase == Phase::Announced && self.room.as_ref().is_some_and(|room| room.is_open()) {
+        if self.phase == Phase::Announced
+            && self.room.as_ref().is_some_and(|room| room.is_open())
+            && !self.awaits_prices()
+        {
             self.set_phase(Phase::Open, changes);
         }
     }

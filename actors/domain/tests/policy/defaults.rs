@@ -15,6 +15,8 @@ fn safe() -> PolicyDefaults {
         refunds_until: RefundEnd::Start,
         waitlist_reserve_ms: Some(60_000),
         shows_season_code: true,
+        opening_needs_prices: true,
+        hides_given_codes: true,
         refuses_entry_faults: true,
         email: Some(email),
         adds_later_email: None,

@@ -56,6 +56,8 @@ pub const OPEN_RESERVATION_MS: u64 = 86_400_000;
 
 /// Whether a buyer may pass on a membership card, which is personal, or a gift card, whose code is its value.
 pub const CARD_TRANSFER: &str = "none";
+/// Whether the tickets of a whole order include the codes of those that its buyer has given away.
+pub const GIVER_SEES_CODES: bool = false;
 /// Whether a yearly card enters only while the event has a place left.
 pub const CARD_NEEDS_PLACE: bool = true;
 /// Whether a season ticket has one code and one email for all its dates.

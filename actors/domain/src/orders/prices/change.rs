@@ -25,7 +25,11 @@ impl Prices {
     /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can
     /// stay in a hold, but the hold gets no more of it.
     #[cold]
-    pub(crate) fn check_change(&self, query: &PriceQuery<'_>, (earlier, date_ms): (&Price, u64)) -> Result<NewPrice, Rejection> {
+    pub(crate) fn check_change(
+        &self,
+        query: &PriceQuery<'_>,
+        (earlier, date_ms): (&Price, u64),
+    ) -> Result<NewPrice, Rejection> {
         let Price { version, at_ms, .. } = *earlier;
         let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut stock = Vec::new();

@@ -13,6 +13,8 @@ pub struct PolicyDefaults {
     /// `None`: the waiting list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
     pub shows_season_code: bool,
+    pub opening_needs_prices: bool,
+    pub hides_given_codes: bool,
     /// Whether a policy with `entry_faults` is refused.
     pub refuses_entry_faults: bool,
     /// `None`: the event has no mail server.
@@ -71,6 +73,8 @@ impl PolicyDefaults {
             EventOptions {
                 waitlist_reserve_ms: self.waitlist_reserve_ms,
                 shows_season_code: self.shows_season_code,
+                opening_needs_prices: self.opening_needs_prices,
+                hides_given_codes: self.hides_given_codes,
                 ..EventOptions::default()
             },
         )
@@ -91,6 +95,12 @@ impl PolicyDefaults {
         self.refuses_entry_faults &= entry_faults(policy).is_empty();
         if !options.shows_season_code && omits(&["season_code"]) {
             self.shows_season_code = false;
+        }
+        if !options.opening_needs_prices && omits(&["open_without_prices"]) {
+            self.opening_needs_prices = false;
+        }
+        if !options.hides_given_codes && omits(&["giver_sees_codes"]) {
+            self.hides_given_codes = false;
         }
         if !policy.destinations.is_empty() && !options.awaits_mail_server && omits(&["buyer_email"]) {
             self.adds_later_email = self.adds_later_email.and(Some(false));

@@ -33,6 +33,10 @@ impl Parser<'_> {
             questions: self.questions(fields.get("question")),
             limits: self.checkout_limits(fields),
             awaits_mail_server: false,
+            opening_needs_prices: (fields.get("open_without_prices").and_then(|it| self.reader.flag(it)))
+                .map_or(self.cx.defaults.opening_needs_prices, |is_allowed| !is_allowed),
+            hides_given_codes: (fields.get("giver_sees_codes").and_then(|it| self.reader.flag(it)))
+                .map_or(self.cx.defaults.hides_given_codes, |sees| !sees),
             shows_season_code: fields
                 .get("season_code")
                 .and_then(|it| self.reader.flag(it))

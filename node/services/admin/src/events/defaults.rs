@@ -61,6 +61,11 @@ impl Admin {
         Ok(())
     }
 
+    /// Trials on loopback, and the operator's own events, may leave the prices to partners.
+    pub(crate) fn opening_needs_prices(&self, organiser: &str) -> bool {
+        !organiser.is_empty() && self.providers().has_any_public_shop()
+    }
+
     /// Returns what the omitted keys mean in the policy of a new event.
     pub(crate) fn policy_defaults(&self, organiser: &str) -> PolicyDefaults {
         let dispatcher = self.dispatcher();
@@ -81,6 +86,8 @@ impl Admin {
             group_tickets_are_final: defaults::GROUP_TICKETS_ARE_FINAL,
             waitlist_reserve_ms: Some(defaults::WAITING_LIST_RESERVE_MS),
             shows_season_code: defaults::ONE_SEASON_CODE,
+            opening_needs_prices: self.opening_needs_prices(organiser),
+            hides_given_codes: !defaults::GIVER_SEES_CODES,
             refuses_entry_faults: true,
             adds_later_email: email.is_none().then_some(true),
             email,

@@ -75,7 +75,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         VerifiedSignOn => vec![],
         TransfersOutlastDowntime => vec![],
         DailyQuotas => vec![],
-        SuspendedTickets | TicketsPerUse => vec![],
+        SuspendedTickets | TicketsPerUse | OpeningNeedsPrices | HiddenGiftCodes => vec![],
         ProviderComparison | RestatedEdits | LostSeasonParts => vec![],
         SuppressedAddresses | RetriedWebhooks => vec![],
         AllLateRecipients => vec![],
