@@ -17,6 +17,7 @@ const KEPT: &[KeptDefault] = &[
     KeptDefault::UnlimitedEmail,
     KeptDefault::UnlimitedPartners,
     KeptDefault::BareNumbers,
+    KeptDefault::NoRefundNotices,
 ];
 
 impl Map {
