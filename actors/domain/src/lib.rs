@@ -136,8 +136,8 @@ pub use image::{Earnings, EarningsLine, SaleImage};
 pub use orders::{BankTransfer, Payee, PaymentDetails, Repayment, Span, WaitStage, mod_97};
 pub use orders::{
     Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, FeedState, Forfeit,
-    Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund, OutsideRefunds, Payment, PriceList, PricesState,
-    Refund, RefundStop, Stage,
+    LostRefund, Money, OrderCursor, OrderUpdates, OutsideKind, OutsideRefund, OutsideRefunds, Payment, PriceList,
+    PricesState, Refund, RefundStop, Stage, TicketMatch,
 };
 pub use sale::Sale;
 pub use seating::{Availability, Purpose, SectionPlanes};

@@ -18,8 +18,8 @@ pub use feed::{FeedState, OrderCursor, OrderUpdates};
 pub(crate) use payments::LATE_PAYMENT_MS;
 pub use payments::{BankTransfer, Payee, PaymentDetails, Repayment, Span, WaitStage, mod_97};
 pub use payments::{
-    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, Money, OutsideKind,
-    OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage,
+    Charge, ChargeDisposition, ChargeHistory, ChargeName, Dispute, DisputeStage, ExpiredHold, LostRefund, Money,
+    OutsideKind, OutsideRefund, OutsideRefunds, Payment, Refund, RefundStop, Stage, TicketMatch,
 };
 pub(crate) use payments::{ChargeMatch, Payments};
 pub use price_list::PriceList;

@@ -2,14 +2,16 @@
 //! lost with the end of the log.
 //!
 //! The sale no longer knows which tickets it was for. Its money therefore counts towards a refund that has reused the
-//! number, and is otherwise assigned like that of a refund from the provider's dashboard.
+//! number, and then ends the tickets that its amount fits (`sale::returns::lost`). Any rest is assigned like a refund
+//! from the provider's dashboard.
 
 use super::record_outside_refund::ENTRIES_MAX;
 use super::service::{SeatsResult, check_len, no_seats};
 use crate::after_sale::OutboxTopic;
 use crate::change::Change;
 use crate::ids::OrderId;
-use crate::orders::ChargeName;
+use crate::orders::{ChargeDisposition, ChargeName, LostRefund, Payment, TicketMatch};
+use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
 
@@ -34,9 +36,22 @@ impl Sale {
         check_len(charge.outside_refunds().withdrawn.len().saturating_add(1), ENTRIES_MAX)?;
 
         let now_ms = self.now_ms;
-        self.change_charge(order, index, |charge| charge.adopt_refund(number, amount, now_ms));
+        self.change_charge(order, index, |charge| {
+            charge.adopt_refund(number, amount, now_ms);
+            charge.offset_owed(false, now_ms);
+        });
         self.mark_order_changed(order);
         self.notify(order, OutboxTopic::PaymentChanged);
-        self.assign_advance(order, index, changes)
+
+        let paying = self.charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
+        let refundable = self.payment(order).map_or(0, Payment::refundable);
+        let (tickets, returned) = if paying.is_some_and(|it| (1..refundable).contains(&it.advance())) {
+            self.repeat_lost_return(order, amount, changes)
+        } else {
+            (TicketMatch::Certain, SeatRuns::default())
+        };
+        self.change_charge(order, index, |charge| charge.note_lost_refund(LostRefund { number, tickets }));
+        let ended = self.assign_advance(order, index, changes)?;
+        Ok(if ended.as_slice().is_empty() { returned } else { ended })
     }
 }

@@ -26,6 +26,7 @@ impl Sale {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         let is_lost = charge.is_lost();
         let is_failure = !is_done && charge.refunds().any(|it| it.number == number);
+        let is_lost_refund = charge.lost_refund(number).is_some();
 
         self.changing = true;
         let now_ms = self.now_ms;
@@ -44,6 +45,9 @@ impl Sale {
         if is_new? {
             if is_failure && self.has(Feature::RefundFailures) {
                 self.change_charge(order, index, |charge| charge.count_failure(number, now_ms));
+            }
+            if is_lost_refund && !is_done {
+                self.change_charge(order, index, |charge| charge.retry_lost_refund(number, now_ms));
             }
             seats = self.assign_advance(order, index, changes)?;
             self.mark_order_changed(order);

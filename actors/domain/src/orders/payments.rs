@@ -12,8 +12,8 @@ mod index_keys;
 pub(crate) use details::LATE_PAYMENT_MS;
 pub use details::{BankTransfer, PaymentDetails, WaitStage, mod_97};
 pub use history::{
-    ChargeHistory, Dispute, DisputeStage, OutsideKind, OutsideRefund, OutsideRefunds, Payee, Refund, RefundStop,
-    Repayment, Span,
+    ChargeHistory, Dispute, DisputeStage, LostRefund, OutsideKind, OutsideRefund, OutsideRefunds, Payee, Refund,
+    RefundStop, Repayment, Span, TicketMatch,
 };
 
 use std::collections::{BTreeMap, BTreeSet};

@@ -4,6 +4,7 @@
 //! the refund according to the policy, and then passes the `Removal` to `apply_removal`.
 
 mod counter;
+mod lost;
 mod occupied;
 mod overview;
 mod premium;

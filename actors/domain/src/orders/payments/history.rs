@@ -7,6 +7,7 @@ mod outside;
 mod repayments;
 mod stops;
 
+pub use lost::{LostRefund, TicketMatch};
 pub use outside::{OutsideKind, OutsideRefund, OutsideRefunds};
 pub use repayments::{Payee, Repayment, Span};
 pub use stops::RefundStop;

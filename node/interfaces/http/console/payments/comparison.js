@@ -7,7 +7,13 @@ import { bar, h, link, mutedText } from "../dom.js";
 import { browserZone, decimalsOf, money, t, time } from "../text.js";
 
 /** The kinds of difference that have advice of their own. For the others, a repair has failed. */
-const WITH_ADVICE = ["refund_without_tickets", "unknown_order", "unknown_status", "unassigned_refund"];
+const WITH_ADVICE = [
+  "guessed_tickets",
+  "refund_without_tickets",
+  "unknown_order",
+  "unknown_status",
+  "unassigned_refund",
+];
 
 /** @param {Api["ProviderFinding"]} finding */
 function describe({ kind, amount, currency, status, charge, event_id, order_id }) {

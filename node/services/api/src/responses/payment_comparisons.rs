@@ -75,8 +75,10 @@ pub enum ProviderFindingKind {
     Dispute,
     /// The fee of a Stripe Connect platform.
     PlatformFee,
-    /// A lost partial refund is recorded, but nothing says which tickets it was for. All are still valid.
+    /// A lost partial refund is recorded, but it has ended no ticket.
     RefundWithoutTickets,
+    /// A lost partial refund has ended tickets of its value, but the buyer may have returned others.
+    GuessedTickets,
     /// A charge names an order that its event does not have, and no loss of data explains that.
     UnknownOrder,
     UnknownStatus,
@@ -96,6 +98,7 @@ impl fmt::Display for ProviderFinding {
             Kind::Dispute => format!("a dispute over {amount}"),
             Kind::PlatformFee => format!("a platform fee of {amount}"),
             Kind::RefundWithoutTickets => format!("a lost partial refund of {amount}, whose tickets are still valid"),
+            Kind::GuessedTickets => format!("a lost partial refund of {amount}, for which Onsale chose the tickets"),
             Kind::UnknownOrder => format!("a payment of {amount} for an order that does not exist"),
             Kind::UnknownStatus => format!("an unknown status ({})", self.status),
             Kind::UnassignedRefund => format!("a refund of {amount} that names no payment"),

@@ -25,12 +25,14 @@ pub struct Gap {
 }
 
 impl Gap {
-    /// Returns whether it is a lost refund that exceeds what the sale has requested under its number.
-    pub fn is_unrequested_refund(&self, record: Option<&ChargeRecord>) -> bool {
-        self.commands.iter().any(|command| {
-            matches!(command, Command::Service(service) if matches!(&**service,
-                Service::RecordLostRefund { number, amount, .. }
-                    if record.and_then(|it| it.charge.requested_under(*number)).is_none_or(|it| it.amount < *amount)))
+    /// Returns the number of the lost refund that it is about.
+    pub fn lost_refund(&self) -> Option<u16> {
+        self.commands.iter().find_map(|command| match command {
+            Command::Service(service) => match &**service {
+                Service::RecordLostRefund { number, .. } => Some(*number),
+                _ => None,
+            },
+            _ => None,
         })
     }
 }

@@ -5,7 +5,47 @@
 
 use super::{Charge, ChargeDisposition, Refund};
 
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct LostRefund {
+    pub number: u16,
+    pub tickets: TicketMatch,
+}
+
+/// How well the sale knows which tickets a lost refund was for.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum TicketMatch {
+    /// It fits one choice of tickets, repays all of them, or was owed anyway.
+    Certain,
+    /// Tickets of its value have ended, but the buyer may have returned others.
+    Guessed,
+    /// No ticket has ended, so it counts as goodwill.
+    None,
+}
+
+stored!(LostRefund: number tickets);
+stored!(TicketMatch: 1 Certain, 2 Guessed, 3 None);
+
 impl Charge {
+    pub fn lost_refund(&self, number: u16) -> Option<LostRefund> {
+        self.outside_refunds().lost.iter().copied().find(|it| it.number == number)
+    }
+
+    pub(crate) fn note_lost_refund(&mut self, refund: LostRefund) {
+        let lost = &mut self.outside_refunds_mut().lost;
+        lost.retain(|it| it.number != refund.number);
+        lost.push(refund);
+    }
+
+    /// Requests again what a lost refund had settled before it failed. It was the sale's own request, so unlike an
+    /// outside refund it does not wait for staff.
+    pub(crate) fn retry_lost_refund(&mut self, number: u16, at_ms: u64) {
+        let amount = if self.advance() < 0 { self.undo_offset() } else { 0 };
+        if amount > 0 {
+            self.schedule_partial_refund(amount, 0, at_ms);
+            self.count_failure(number, at_ms);
+        }
+    }
+
     /// Returns what the sale has requested under a number, even if it has withdrawn the request.
     pub fn requested_under(&self, number: u16) -> Option<Refund> {
         let stored = self.outside_refunds().withdrawn.iter().chain(self.partial_refunds());

@@ -4,7 +4,7 @@
 //! Such money is an *advance* to the buyer until it is *offset* against a refund that the sale owes. That refund is
 //! then not requested from the provider.
 
-use super::{Charge, ChargeDisposition, Dispute, DisputeStage, Refund};
+use super::{Charge, ChargeDisposition, Dispute, DisputeStage, LostRefund, Refund};
 use crate::price::sum;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -23,6 +23,8 @@ pub struct OutsideRefunds {
     pub reinstated: i64,
     /// The dispute was lost in part and the sale stands, so its money counts as one of these refunds.
     pub includes_dispute: bool,
+    /// Those of `withdrawn` that the sale had requested in a part of the log that is lost.
+    pub lost: Vec<LostRefund>,
 }
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -47,7 +49,7 @@ pub enum OutsideKind {
     Recorded,
 }
 
-stored!(OutsideRefunds: [490: 1 includes_dispute] refunds manual withdrawn offset of_dispute reinstated);
+stored!(OutsideRefunds: [490: 1 includes_dispute, 2 lost] refunds manual withdrawn offset of_dispute reinstated);
 stored!(OutsideRefund: reference amount kind has_failed);
 stored!(OutsideKind: 1 Refund, 2 Reversal, 3 Unspecified, 4 Recorded);
 
@@ -59,6 +61,7 @@ static NONE: OutsideRefunds = OutsideRefunds {
     of_dispute: 0,
     reinstated: 0,
     includes_dispute: false,
+    lost: Vec::new(),
 };
 
 impl OutsideRefunds {
@@ -219,6 +222,14 @@ impl Charge {
         amount.saturating_sub(covered)
     }
 
+    /// Ends a negative advance, and returns the money that is owed again.
+    pub(super) fn undo_offset(&mut self) -> i64 {
+        let missing = self.advance().saturating_neg();
+        self.outside_refunds_mut().offset = self.refunded_outside();
+        let lost = if self.is_lost() { self.disputed() } else { 0 };
+        missing.min(self.money.amount.saturating_sub(sum([lost, self.settled(), self.owed()])))
+    }
+
     /// Stops asking for a refund. Its number is never used again, so the amount under a number never changes.
     pub(super) fn withdraw(&mut self, refund: Refund) {
         self.next_refund_number = self.next_refund_number.max(refund.number.saturating_add(1));
@@ -274,12 +285,8 @@ impl Charge {
         let advance = self.advance();
         if advance < 0 {
             // An outside refund has failed after it was offset. Owe that money again, and leave it to staff.
-            self.outside_refunds_mut().offset = self.refunded_outside();
-            let reason = "a refund that was made outside Onsale has failed or was undone";
-            let lost = if self.is_lost() { self.disputed() } else { 0 };
-            let spent = sum([lost, self.settled(), self.owed()]);
-            let left = self.money.amount.saturating_sub(spent);
-            self.add_stopped_refund(advance.saturating_neg().min(left), reason, at_ms);
+            let amount = self.undo_offset();
+            self.add_stopped_refund(amount, "a refund that was made outside Onsale has failed or was undone", at_ms);
         }
         // An unmatched charge that was fully refunded outside needs no review. The loop below settles it.
         if self.disposition == ChargeDisposition::Unmatched && advance >= self.money.amount {

@@ -1,5 +1,7 @@
 //! Tests refunds that a provider has paid at a request which the sale lost in a restore.
 
+use onsale_domain::TicketMatch;
+
 use super::*;
 
 /// Records a lost refund twice, to check idempotency.
@@ -91,5 +93,63 @@ fn lost_order_is_refunded_only_what_its_lost_refund_left() {
         report_lost(&mut shop, order, 0, lost);
         assert_eq!((refunds_due(&shop), shop.sale.payment_counts().unmatched), (due, 0));
         assert_eq!(tickets_balance_owed(&shop, order), (0, 900 - lost, 900 - lost));
+    }
+}
+
+fn match_of(shop: &Shop, order: OrderId, number: u16) -> TicketMatch {
+    shop.sale.payment(order).unwrap().charges[0].lost_refund(number).unwrap().tickets
+}
+
+#[test]
+fn lost_partial_refund_ends_the_tickets_that_it_fits_or_covers() {
+    use TicketMatch::{Certain, Guessed};
+    // The terms refund 80 % of 107.00, and no fee.
+    for (lost, tickets, expected) in [
+        (TICKET, 1, Guessed),
+        (8_560, 1, Guessed),
+        (17_120, 0, Certain),
+        (TICKET + 500, 1, Guessed),
+        (5_000, 2, TicketMatch::None),
+    ] {
+        let mut shop = Shop::new(TIERS);
+        let order = shop.buy(2, "");
+        report_lost(&mut shop, order, 0, lost);
+        assert_eq!(tickets_balance_owed(&shop, order), (tickets, TOTAL - lost, 0), "{lost}");
+        assert_eq!(match_of(&shop, order, 0), expected, "{lost}");
+    }
+}
+
+#[test]
+fn lost_return_is_found_under_a_tier_that_has_ended_since() {
+    let mut shop = Shop::new("returns.refund_tiers = [{ before = '30 days', percent = 80 }]");
+    let order = shop.buy(2, "");
+    shop.now_ms += 40 * DAY_MS;
+    report_lost(&mut shop, order, 0, 8_560);
+    assert_eq!(tickets_balance_owed(&shop, order), (1, TOTAL - 8_560, 0));
+}
+
+#[test]
+fn lost_return_spares_a_ticket_that_was_given_away() {
+    let mut shop = Shop::new("transfer = 'free'");
+    let order = shop.buy(2, "");
+    shop.run(Service::GiveTicket { order, place: 1, holder: None });
+    report_lost(&mut shop, order, 0, TICKET);
+    assert_eq!(Vec::from_iter(shop.sale.tickets(order).unwrap().iter().map(|it| it.number.place)), [1]);
+}
+
+#[test]
+fn lost_refund_that_fails_is_requested_again() {
+    for has_dispute in [false, true] {
+        let (mut shop, order) = paid_order();
+        report_lost(&mut shop, order, 1, if has_dispute { 18_000 } else { TICKET });
+        if has_dispute {
+            lose_dispute(&mut shop, order, 4_000);
+        }
+        assert_eq!(refunds_due(&shop), []);
+        record_result(&mut shop, order, 1, false);
+        let [(number, amount)] = refunds_due(&shop)[..] else { panic!("no refund is due") };
+        record_result(&mut shop, order, number, true);
+        let expected = if has_dispute { (18_000, (0, 0, 0)) } else { (TICKET, (1, TICKET, 0)) };
+        assert_eq!((amount, tickets_balance_owed(&shop, order)), expected);
     }
 }

@@ -10,7 +10,7 @@ use onsale_api::operation::Refusal;
 use onsale_domain::command::Command;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::payment_records::{ChargeRecord, GetPaymentRecords, PaymentRecord};
-use onsale_domain::{ChargeDisposition, Money};
+use onsale_domain::{ChargeDisposition, Money, TicketMatch};
 use onsale_engine::providers::Provider;
 use onsale_engine::providers::comparison::{Gap, is_unfinished};
 use onsale_payments::PaymentId;
@@ -45,8 +45,6 @@ struct Case<'a> {
     status: &'a PaymentStatus,
     charge: &'a Charge,
     gaps: Vec<Gap>,
-    /// The amount of the refunds for which the event does not know the tickets.
-    unrequested: i64,
 }
 
 impl Admin {
@@ -167,7 +165,6 @@ impl Admin {
             commands.extend((!gaps.is_empty()).then(|| commands_of(&gaps)));
             for gap in gaps {
                 if case.gaps.iter().all(|it| (it.kind, it.money) != (gap.kind, gap.money)) {
-                    case.unrequested += if gap.is_unrequested_refund(record) { gap.money.amount } else { 0 };
                     case.gaps.push(gap);
                 }
             }
@@ -188,7 +185,7 @@ impl Admin {
         if *scope == Scope::Fees {
             let mut gaps = self.providers().gaps(provider, (status, charge), Some(recorded?)).ok()?;
             gaps.retain(|it| it.kind == Kind::PlatformFee);
-            return (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps, unrequested: 0 });
+            return (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps });
         }
         let is_own = match record {
             // Two accounts can be one merchant, and the other one compares this payment.
@@ -221,8 +218,7 @@ impl Admin {
             found.add_difference(difference(Kind::Charge));
             return None;
         };
-        let unrequested = gaps.iter().filter(|it| it.is_unrequested_refund(recorded)).map(|it| it.money.amount).sum();
-        (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps, unrequested })
+        (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps })
     }
 
     /// Sorts a charge's gaps into repairs and differences. A gap is no difference unless every command was `is_answered`.
@@ -245,16 +241,19 @@ impl Admin {
             }
         }
         if let Some(ChargeRecord { charge, .. }) = record
-            && case.unrequested > 0
             && left.iter().all(|it| it.kind != Kind::Refund)
             && charge.disposition == ChargeDisposition::Pays
             && !charge.is_lost()
             && charge.refunded() + charge.owed() < charge.money.amount
         {
-            found.add_difference(finding(
-                Kind::RefundWithoutTickets,
-                Money { amount: case.unrequested, ..charge.money },
-            ));
+            for gap in &case.gaps {
+                let kind = match gap.lost_refund().and_then(|number| charge.lost_refund(number)).map(|it| it.tickets) {
+                    Some(TicketMatch::Guessed) => Kind::GuessedTickets,
+                    Some(TicketMatch::None) => Kind::RefundWithoutTickets,
+                    Some(TicketMatch::Certain) | None => continue,
+                };
+                found.add_difference(finding(kind, gap.money));
+            }
         }
     }
 

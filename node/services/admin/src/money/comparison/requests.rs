@@ -69,6 +69,10 @@ pub async fn dismiss(
 
 fn visible(admin: &Admin, caller: &Operator) -> Vec<String> {
     let (map, mut names) = (admin.map(), admin.accounts_to_compare());
+    // An account that has left the configuration raises its alert until its differences are dismissed.
+    let removed = map.comparisons.values().filter(|it| !it.differences.is_empty() && !names.contains(&it.account));
+    let removed = Vec::from_iter(removed.map(|it| it.account.clone()));
+    names.extend(removed);
     names.retain(|name| {
         map.payment_accounts.get(name).map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
     });
@@ -117,6 +121,7 @@ pub(super) fn show_finding(account: &str, finding: &pb::ProviderFinding) -> Prov
             Stored::Dispute => Kind::Dispute,
             Stored::PlatformFee => Kind::PlatformFee,
             Stored::RefundWithoutTickets => Kind::RefundWithoutTickets,
+            Stored::GuessedTickets => Kind::GuessedTickets,
             Stored::UnknownOrder => Kind::UnknownOrder,
             Stored::UnknownStatus | Stored::Unspecified => Kind::UnknownStatus,
             Stored::UnassignedRefund => Kind::UnassignedRefund,

@@ -194,7 +194,7 @@ pub(super) fn replace(comparison: &mut ProviderComparison, complete: &BTreeSet<S
     comparison.differences.retain(|it| !can_end_by_itself(it) || !complete.contains(&it.charge) || is_found(it));
     for difference in &found.differences {
         if !comparison.differences.iter().any(|it| is_same(it, difference)) {
-            push_bounded(&mut comparison.differences, difference.clone(), DIFFERENCES_MAX);
+            push_difference(&mut comparison.differences, difference.clone());
         }
     }
     for repair in &found.repairs {
@@ -220,7 +220,7 @@ pub(super) fn to_read_again(comparison: &ProviderComparison, found: &Findings) -
 }
 
 fn can_end_by_itself(difference: &ProviderFinding) -> bool {
-    !matches!(difference.kind(), Kind::RefundWithoutTickets | Kind::UnassignedRefund)
+    !matches!(difference.kind(), Kind::RefundWithoutTickets | Kind::GuessedTickets | Kind::UnassignedRefund)
 }
 
 fn is_same(left: &ProviderFinding, right: &ProviderFinding) -> bool {
@@ -238,7 +238,7 @@ impl Findings {
         let ProviderFinding { sale_id, charge, amount, .. } = &difference;
         let kind = difference.kind().as_str_name();
         tracing::warn!(event = sale_id, charge, amount, kind, "a payment provider's records differ from ours");
-        push_bounded(&mut self.differences, difference, DIFFERENCES_MAX);
+        push_difference(&mut self.differences, difference);
     }
 
     pub(super) fn add_unfinished(&mut self, payment: PaymentId, charge: &str) {
@@ -258,7 +258,7 @@ impl Findings {
     pub(super) fn extend(&mut self, other: Findings) {
         self.repaired_count = self.repaired_count.saturating_add(other.repaired_count);
         other.repairs.into_iter().for_each(|it| push_bounded(&mut self.repairs, it, REPAIRS_MAX));
-        other.differences.into_iter().for_each(|it| push_bounded(&mut self.differences, it, DIFFERENCES_MAX));
+        other.differences.into_iter().for_each(|it| push_difference(&mut self.differences, it));
         other.unfinished.into_iter().for_each(|it| push_bounded(&mut self.unfinished, it, UNFINISHED_MAX));
     }
 }
@@ -285,6 +285,14 @@ fn cut(text: &str) -> String {
     text[..text.floor_char_boundary(TEXT_BYTES_MAX)].to_owned()
 }
 
+/// Appends a difference. A full list first drops the guesses, whose money is settled, and then its oldest entry.
+fn push_difference(list: &mut Vec<ProviderFinding>, difference: ProviderFinding) {
+    list.push(difference);
+    if list.len() > DIFFERENCES_MAX {
+        list.remove(list.iter().position(|it| it.kind() == Kind::GuessedTickets).unwrap_or(0));
+    }
+}
+
 /// Appends an item, and drops the oldest beyond `max`.
 fn push_bounded<T>(list: &mut Vec<T>, item: T, max: usize) {
     list.push(item);
@@ -301,6 +309,14 @@ mod tests {
 
     fn period(from_ms: u64, until_ms: u64) -> Period {
         Period { from_ms, until_ms, lag_ms: 0, is_latest: true }
+    }
+
+    #[test]
+    fn guesses_do_not_displace_other_differences() {
+        let of = |kind: Kind| ProviderFinding { kind: kind.into(), ..ProviderFinding::default() };
+        let mut list = vec![of(Kind::UnknownOrder)];
+        (0..DIFFERENCES_MAX).for_each(|_| push_difference(&mut list, of(Kind::GuessedTickets)));
+        assert_eq!((list.len(), list[0].kind()), (DIFFERENCES_MAX, Kind::UnknownOrder));
     }
 
     #[test]

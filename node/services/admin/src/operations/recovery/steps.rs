@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use onsale_api::recovery::RecoveryKind;
+use onsale_api::responses::ProviderFindingKind;
 use onsale_cluster::map::add_recovery_notes;
 use onsale_proto::log::v1::Recovery;
 use tokio::time::{Instant, sleep};
@@ -30,7 +31,11 @@ impl Admin {
             known_ms => known_ms,
         };
         let report = Box::pin(self.compare_after_rewind(since_ms)).await?;
-        let mut notes = Vec::from_iter(report.differences.iter().map(|it| decision(0, it.to_string())));
+        // After a guess, the buyer has what they paid for, so nothing has to be decided.
+        let mut notes = Vec::from_iter(report.differences.iter().map(|it| match it.kind {
+            ProviderFindingKind::GuessedTickets => note(it.to_string()),
+            _ => decision(0, it.to_string()),
+        }));
         notes.extend(report.unread.iter().map(|it| note(format!("{it}. The comparison is repeated by itself"))));
         let pending = report.pending.iter();
         notes
