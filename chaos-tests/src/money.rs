@@ -202,9 +202,21 @@ impl Simulation {
             16..19 => self.transfer(),
             // No provider knows a refund that staff have paid by hand, so a rewind must not lose one.
             19..22 if !self.has_rewinds => self.resolve_stopped_refunds()?,
+            22..34 if self.has_rewinds => self.refund_one_ticket(),
             _ => {}
         }
         Ok(())
+    }
+
+    /// Takes back one ticket of a recent order that has several.
+    fn refund_one_ticket(&mut self) {
+        let orders = self.started.iter().rev().filter_map(|(order, _)| self.sale.tickets(OrderId(*order)).ok());
+        let tickets = Vec::from_iter(orders.filter(|it| it.len() > 1).take(4).flatten());
+        if let Some(ticket) = self.pick(&tickets) {
+            let command = Command::from(Service::TakeBack { order: ticket.order, places: vec![ticket.number.place] });
+            self.apply(command.clone());
+            self.log.push((ticket.order.0, command));
+        }
     }
 
     fn place_hold(&mut self) {

@@ -89,6 +89,7 @@ fn check_rewinds(seeds: u64) {
     for case in ["lost payment", "lost refund", "lost dispute"] {
         assert!(report[case] > seeds, "{case}");
     }
+    assert!(report["lost return"] > 0);
 }
 
 #[test]

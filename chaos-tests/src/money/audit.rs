@@ -42,12 +42,12 @@ impl Simulation {
         Err(lines.join("\n"))
     }
 
-    fn is_paid(&self, order: u128) -> bool {
+    pub(super) fn is_paid(&self, order: u128) -> bool {
         let order = self.sale.order(OrderId(order));
         order.is_some_and(|it| it.state == OrderState::Paid)
     }
 
-    fn total(&self, order: u128) -> i64 {
+    pub(super) fn total(&self, order: u128) -> i64 {
         let priced = self.sale.price_of_order(OrderId(order));
         priced.map_or(0, |it| it.price.total)
     }
@@ -99,7 +99,9 @@ impl Simulation {
         let net = record.balance - record.paid_manually;
         let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
         // A refund whose request a rewind has lost counts like one from the provider's dashboard.
-        let requested = record.refunds.values().filter(|_| self.has_rewinds).map(|(amount, _)| *amount);
+        // Such runs also refund single tickets, which staff pay by hand if the provider refuses.
+        let requested = record.refunds.values().map(|(amount, _)| *amount).chain([record.paid_manually]);
+        let requested = requested.filter(|_| self.has_rewinds);
         let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).chain(requested).sum();
         let has_bought = charge.disposition == ChargeDisposition::Pays;
         let pays = has_bought && self.is_paid(order);

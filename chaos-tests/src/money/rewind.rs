@@ -6,7 +6,7 @@ use onsale_domain::command::Command;
 use onsale_domain::exchange::queries::EventQuery as _;
 use onsale_domain::ids::OrderId;
 use onsale_domain::payment_records::GetPaymentRecords;
-use onsale_domain::{DisputeStage, OutsideKind};
+use onsale_domain::{DisputeStage, OutsideKind, Payment};
 use onsale_engine::providers::comparison::Gap;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use onsale_payments::PaymentId;
@@ -51,6 +51,9 @@ pub fn run_with_rewinds(seed: u64, rewinds: usize) -> Result<Report, Violation> 
         let gaps = sim.gaps(&providers, key, record)?;
         sim.require(gaps.is_empty(), key.order, &format!("a difference remains: {gaps:?}"))?;
     }
+    if seed.is_multiple_of(2) {
+        sim.check_lost_returns()?;
+    }
     if let Some(payment) = sim.sale.unmatched_payments().next() {
         sim.require(false, payment.order.0, "money has bought nothing, and is not refunded")?;
     }
@@ -61,6 +64,25 @@ pub fn run_with_rewinds(seed: u64, rewinds: usize) -> Result<Report, Violation> 
 impl Simulation {
     fn steps(&mut self, max: usize) -> Result<(), Violation> {
         (0..self.rng.random_range(1..=max)).try_for_each(|_| self.step())
+    }
+
+    /// Checks that the provider holds exactly the price of an order's tickets, unless it has moved money by itself.
+    /// This needs the comparison to precede new refunds, which could split a lost one's amount.
+    fn check_lost_returns(&mut self) -> Result<(), Violation> {
+        for (key, record) in self.charges.clone() {
+            let payment = self.sale.payment(OrderId(key.order)).filter(|it| it.provider.is(key.provider));
+            let paying = payment.and_then(Payment::paying_charge).filter(|it| it.elsewhere.is_none());
+            let Some(charge) = paying.filter(|it| it.reference.as_bytes() == key.reference) else {
+                continue;
+            };
+            if self.is_paid(key.order) && record.outside.is_empty() && record.dispute.is_none() {
+                let has_lost_refund = !charge.outside_refunds().lost.is_empty();
+                let is_right = record.balance - record.paid_manually == self.total(key.order);
+                self.require(is_right, key.order, "the buyer has a ticket and its money, or neither")?;
+                self.count("lost return", has_lost_refund);
+            }
+        }
+        Ok(())
     }
 
     /// Returns false for a report of a refund whose amount is not the one that the sale owes. A node drops those.

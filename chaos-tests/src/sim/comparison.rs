@@ -48,11 +48,13 @@ async fn make_due(handle: NodeHandle) {
     }
 }
 
-/// Counts the repairs. Returns the differences as violations, because nothing in these runs needs a person.
+/// Counts the repairs. Returns the differences as violations, because nothing in these runs needs a person. A guess
+/// between equal tickets only informs staff, and `verdict::money` checks its result.
 pub(super) fn check(sim: &Simulator, coverage: &mut Counts) -> Vec<String> {
     let comparison = stored(sim).unwrap_or_default();
     for (activity, kind) in Activity::LOST_MONEY.into_iter().zip([Kind::Charge, Kind::Refund, Kind::Dispute]) {
         coverage.add(activity, comparison.repairs.iter().filter(|it| it.kind() == kind).count() as u64);
     }
-    comparison.differences.iter().map(|it| format!("the comparison leaves a difference: {it:?}")).collect()
+    let differences = comparison.differences.iter().filter(|it| it.kind() != Kind::GuessedTickets);
+    differences.map(|it| format!("the comparison leaves a difference: {it:?}")).collect()
 }

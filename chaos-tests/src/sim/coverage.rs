@@ -77,6 +77,8 @@ kinds! {
     FindPayment = "lost_payment_recorded",
     FindRefund = "lost_refund_recorded",
     FindDispute = "lost_dispute_recorded",
+    // A lost partial refund ended some of its order's tickets.
+    FindReturn = "lost_return_repeated",
     // After a forced takeover, a node of the old site ran on its own, and had stopped selling for this reason.
     FindFence = "old_node_fenced",
     LoseLease = "old_node_without_lease",

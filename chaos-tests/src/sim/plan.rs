@@ -512,6 +512,7 @@ impl Plan {
         }
         if self.recovers {
             activities.extend(Activity::LOST_MONEY);
+            activities.push(Activity::FindReturn);
         }
         if self.repairs {
             activities.extend([NodeAbsent, NodePresent]);

@@ -211,6 +211,8 @@ impl Runner {
         }
         if plan.recovers {
             self.violations.extend(comparison::check(sim, &mut self.coverage));
+            let returns = replicas.iter().filter_map(|it| Some((it.sale, it.money.as_ref()?.lost_returns())));
+            self.coverage.add(coverage::Activity::FindReturn, BTreeMap::from_iter(returns).into_values().sum());
         }
         let replayed = replay::replay_log(&sim.monitor.entries(), &replicas);
         self.coverage.merge(&replayed.coverage);

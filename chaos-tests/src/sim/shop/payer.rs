@@ -1,5 +1,5 @@
 //! A simulated buyer in a sale with prices. It holds tickets with a promo code, pays on the provider's page on time,
-//! late, twice or never, and polls the payment.
+//! late, twice or never, and polls the payment. In a run that loses data, it also returns single tickets.
 
 mod calls;
 
@@ -34,13 +34,22 @@ pub async fn run(shop: &Shop, number: u64) {
     let mut rng = StdRng::seed_from_u64(plan.seed ^ SEED ^ (number + 1) << 32);
     let sales: Vec<u64> = plan.priced_ids().collect();
     let mut paid: Vec<(u64, u128)> = Vec::new();
+    // An order of which one ticket is yet to be returned. It is never cancelled, which would hide a lost return.
+    let mut to_return: Option<(u64, u128)> = None;
     while !shop.is_closing() {
         sleep(Duration::from_millis(rng.random_range(0..=plan.pause_ms))).await;
+        if let Some((sale, order)) = to_return.take_if(|_| rng.random_bool(0.7)) {
+            shop.return_first_ticket(&mut rng, sale, order).await;
+        }
         let sale = sales[rng.random_range(0..sales.len())];
-        let Some(order) = purchase(shop, provider, &mut rng, sale).await else {
+        let Some((order, tickets)) = purchase(shop, provider, &mut rng, sale).await else {
             continue;
         };
         if await_payment(shop, &mut rng, sale, order).await {
+            if plan.recovers && tickets > 1 && to_return.is_none() && rng.random_bool(0.5) {
+                to_return = Some((sale, order));
+                continue;
+            }
             paid.push((sale, order));
             if rng.random_bool(0.3) {
                 shop.note_cancel(sale, order);
@@ -56,8 +65,8 @@ pub async fn run(shop: &Shop, number: u64) {
     }
 }
 
-/// Places a hold and pays for it. Returns the ID of the order that may result.
-async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64) -> Option<u128> {
+/// Places a hold and pays for it. Returns the ID of the order that may result, and its number of tickets.
+async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64) -> Option<(u128, u32)> {
     let ttl_s = shop.inner.plan.hold_ttl_s;
     let (adults, children) = (rng.random_range(1..=2), rng.random_range(0..=2));
     let line = if rng.random_bool(0.6) { Line::Best(adults + children) } else { Line::Standing(adults + children) };
@@ -108,7 +117,7 @@ async fn purchase(shop: &Shop, provider: &Provider, rng: &mut StdRng, sale: u64)
     for _ in 0..=usize::from(pays_twice) {
         pay_on_page(provider, rng, &payment.url).await;
     }
-    Some(order)
+    Some((order, adults + children))
 }
 
 /// Holds two tickets, pays for them and fetches them. Returns their number, and the duration of the slowest call.

@@ -35,8 +35,10 @@ pub struct MoneyView {
 #[derive(Clone, Debug)]
 struct PaidOrder {
     id: OrderId,
+    /// The price of the tickets that it has now.
     total: i64,
     reference: String,
+    has_returns: bool,
 }
 
 /// The total discount that one rule has given on paid orders.
@@ -93,6 +95,7 @@ impl MoneyView {
             id: order.id,
             total: (sale.price_of_order(order.id)).map_or(0, |priced| priced.price.total),
             reference: text(order.payment.as_bytes()),
+            has_returns: sale.after_sale_record(order.id).is_some_and(|it| !it.gone.is_empty()),
         });
         Some(MoneyView {
             orders: orders.collect(),
@@ -105,6 +108,13 @@ impl MoneyView {
 
     pub(crate) fn has_unmatched(&self) -> bool {
         self.payments.iter().flat_map(|it| &it.charges).any(|it| it.unmatched() > 0)
+    }
+
+    /// Counts the orders that have lost some of their tickets to a lost refund.
+    pub(crate) fn lost_returns(&self) -> u64 {
+        let is_reduced = |it: &&Payment| self.order(it.order).is_some_and(|order| order.has_returns);
+        let charges = self.payments.iter().filter(is_reduced).filter_map(Payment::paying_charge);
+        charges.filter(|it| !it.outside_refunds().lost.is_empty()).count() as u64
     }
 
     fn order(&self, id: OrderId) -> Option<&PaidOrder> {
@@ -166,7 +176,7 @@ impl MoneyView {
             format!("order {order:x} has {name}, which the provider never charged: {charge:?}")
         }));
         // Every paid order needs a charge, unless it is free or the partner took the money.
-        for PaidOrder { id, total, reference } in &self.orders {
+        for PaidOrder { id, total, reference, .. } in &self.orders {
             let mut accounts = ledger.accounts();
             let has_paid = accounts.any(|(paid, account)| {
                 paid.order == id.0 && account.charges.iter().any(|actual| actual.id == *reference)
@@ -205,11 +215,11 @@ fn charge_error(actual: &ProviderCharge, charge: Option<&Charge>, order: Option<
         };
         return (!is_right).then_some("its remainder does not match its order");
     }
-    if !charge.outside_refunds().withdrawn.is_empty() {
-        // The sale had lost a refund. Its buyer has tickets or all their money.
-        let pays = charge.disposition == ChargeDisposition::Pays && order.is_some();
-        let is_right = actual.remaining_amount() == if pays { actual.amount } else { 0 };
-        return (!is_right).then_some("after a lost refund, its remainder does not match its order");
+    let paid_for = order.filter(|_| charge.disposition == ChargeDisposition::Pays);
+    if !charge.outside_refunds().withdrawn.is_empty() || paid_for.is_some_and(|it| it.has_returns) {
+        // The sale had lost a refund, or made a partial one. For each ticket, the buyer has either it or its money.
+        let is_right = actual.remaining_amount() == paid_for.map_or(0, |it| it.total);
+        return (!is_right).then_some("after a lost or partial refund, its remainder is not the price of its tickets");
     }
     let is_effective = |refund: &Refund| refund.state != RefundState::Failed;
     let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));

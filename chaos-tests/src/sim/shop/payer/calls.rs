@@ -3,8 +3,9 @@
 use std::time::Duration;
 
 use onsale_cluster::types::NodeId;
+use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
-use onsale_proto::channel::v1::{GetPaymentRequest, Payment, PaymentState, StartPaymentRequest};
+use onsale_proto::channel::v1::{GetPaymentRequest, Payment, PaymentState, ReturnTicketsRequest, StartPaymentRequest};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::sleep;
@@ -108,6 +109,22 @@ impl Shop {
             ));
         }
         Ok(state)
+    }
+
+    /// Makes one attempt to return a ticket. The final check compares the order with its charge, whatever the result.
+    pub(super) async fn return_first_ticket(&self, rng: &mut StdRng, event_id: u64, order: u128) {
+        let body = ReturnTicketsRequest {
+            event_id,
+            idempotency_key: id(self.key()),
+            order_id: id(order),
+            places: vec![1],
+            ..ReturnTicketsRequest::default()
+        };
+        let (node, connections) = (self.random_node(rng), &self.inner.connections);
+        let request = connections.request(body, self.inner.plan.call_timeout);
+        let mut client = AfterSaleServiceClient::new(connections.get(node));
+        let reply = self.call_with_timeout("return_tickets", node, client.return_tickets(request)).await;
+        self.inner.trace.event(SHOP, "return", format_args!("{event_id} {order:x} {}", reply.is_ok()));
     }
 
     /// Notes that a paid order may be cancelled. Call it before the attempt.
