@@ -43,12 +43,12 @@ pub const KEPT_DEFAULTS: Level = 5;
 pub(crate) const FENCES: Level = 5;
 /// The map has a lock for rollouts.
 pub const ROLLOUT_LOCKS: Level = 5;
-/// A forced takeover begins a recovery, which the map records.
-pub(crate) const RECOVERIES: Level = 5;
 /// The map records the recovery file of any backup, and why real sales may open.
 pub const PROTECTED_BACKUPS: Level = 5;
 /// A partner's webhook is stopped instead of deleted when its key ends.
 pub(crate) const STOPPED_WEBHOOKS: Level = 5;
+/// The map records that a configured webhook has answered 410.
+pub const DISABLED_WEBHOOKS: Level = 5;
 /// The map remembers the IDs of removed nodes.
 pub(crate) const REMOVED_NODES: Level = 5;
 

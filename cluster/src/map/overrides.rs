@@ -1,5 +1,6 @@
 //! Temporary manual overrides (`PutBrake`), with which an operator sheds classes of partner calls, or opens the circuit
-//! breaker of an external service. Each node checks their expiry against its own clock.
+//! breaker of an external service. Each node checks their expiry against its own clock. One that records a disabled
+//! webhook does not expire.
 
 use onsale_proto::log::v1::PutBrake;
 
@@ -17,7 +18,7 @@ impl Map {
         // that all replicas agree.
         self.overrides.retain(|_, entry| {
             let retained_until_ms = entry.set_at_ms.saturating_add(RETAIN_MS);
-            entry.until_ms.max(retained_until_ms) >= put.set_at_ms
+            entry.is_disabled || entry.until_ms.max(retained_until_ms) >= put.set_at_ms
         });
         Ok(())
     }
@@ -39,6 +40,7 @@ pub(super) fn audit_subject(put: &PutBrake) -> String {
     match (put.breaker.as_str(), put.until_ms) {
         ("", 0) => "shedding off".into(),
         ("", _) => format!("shedding of {} classes for {seconds} s", put.classes),
+        (breaker, _) if put.is_disabled => format!("breaker {breaker} disabled by its receiver"),
         (breaker, 0) => format!("breaker {breaker} closed"),
         (breaker, _) => format!("breaker {breaker} open for {seconds} s"),
     }
@@ -53,16 +55,18 @@ mod tests {
     #[test]
     fn overrides_survive_a_snapshot_and_old_ones_are_dropped() {
         let mut map = Map::default();
+        let gone = PutBrake { breaker: "gone".into(), set_at_ms: 1, is_disabled: true, ..PutBrake::default() };
+        map.apply(&Change::PutBrake(gone)).unwrap();
         for (breaker, set_at_ms, until_ms) in [
             ("lifted long ago", 1, 0),
             ("", 1, 3 * RETAIN_MS),
             ("lifted recently", RETAIN_MS, 0),
             ("new", 2 * RETAIN_MS, 0),
         ] {
-            let put = PutBrake { breaker: breaker.into(), classes: 0, set_at_ms, until_ms };
+            let put = PutBrake { breaker: breaker.into(), set_at_ms, until_ms, ..PutBrake::default() };
             map.apply(&Change::PutBrake(put)).unwrap();
         }
-        assert!(map.overrides.keys().eq(["", "lifted recently", "new"]));
+        assert!(map.overrides.keys().eq(["", "gone", "lifted recently", "new"]));
         assert_eq!(Map::decode(map.encode()).unwrap(), map);
     }
 }

@@ -135,9 +135,9 @@ impl Breaker {
         let (set_at_ms, until_ms) = manual.map_or((0, 0), |it| (it.set_at_ms, it.until_ms));
         let mut state = shared.lock();
         // The same override is applied repeatedly. Only a new one, recognised by its time (0 if there is none), resets
-        // the failure count and enables the service again.
+        // the failure count, and disables or enables the service.
         if std::mem::replace(&mut state.overridden_at_ms, set_at_ms) != set_at_ms && set_at_ms != 0 {
-            (state.failures, state.is_disabled) = (0, false);
+            (state.failures, state.is_disabled) = (0, manual.is_some_and(|it| it.is_disabled));
         }
         state.is_held_open = now_ms < until_ms;
     }
@@ -306,6 +306,9 @@ mod tests {
         assert!(breaker.admit().is_err());
         breaker.apply_override(Some(&PutBrake { set_at_ms: 1, ..PutBrake::default() }), 5);
         assert!(breaker.admit().is_ok());
+        // Another node, or this one before a restart, was asked to stop.
+        breaker.apply_override(Some(&PutBrake { set_at_ms: 2, is_disabled: true, ..PutBrake::default() }), 5);
+        assert!(breaker.admit().is_err());
     }
 
     #[tokio::test(start_paused = true)]

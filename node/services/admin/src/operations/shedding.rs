@@ -75,6 +75,7 @@ impl Admin {
             classes: classes.into(),
             set_at_ms,
             until_ms: for_s.map_or(0, |for_s| set_at_ms + u64::from(for_s) * 1_000),
+            is_disabled: false,
         });
         self.change_map(change).await
     }

@@ -10,6 +10,10 @@ use onsale_api::shedding::Class;
 use onsale_auth::breaker::Breakers;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::WallClock;
+use onsale_cluster::level::DISABLED_WEBHOOKS;
+use onsale_proto::log::v1::PutBrake;
+use onsale_proto::log::v1::map_change::Change;
+use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 
 use super::pressure::{Pressure, Sample};
@@ -35,12 +39,16 @@ impl Watch {
         let mut sampled_at = Instant::now();
         // A depth is the number of call classes that are shed.
         let mut logged_depths = (0, 0);
+        let mut recording: Option<JoinHandle<()>> = None;
         loop {
             if sampled_at.elapsed() >= SAMPLE_EVERY {
                 pressure.update(&self.sample(sampled_at.elapsed()));
                 sampled_at = Instant::now();
             }
             let manual = self.apply_overrides();
+            if recording.as_ref().is_none_or(JoinHandle::is_finished) {
+                recording = self.record_disabled();
+            }
             self.shedder.set(manual, &pressure);
             // While polls are shed, visitors cannot learn that they were admitted, so their passes would expire unused.
             let automatic = pressure.depth();
@@ -72,6 +80,25 @@ impl Watch {
             reads: shedder.reads.swap(0, Relaxed),
             shed,
         }
+    }
+
+    /// Starts to record a breaker that its service has disabled here, so that other nodes and a restart respect it.
+    fn record_disabled(&self) -> Option<JoinHandle<()>> {
+        let (cluster, map) = (self.cluster.clone(), self.cluster.map());
+        if map.log_level() < DISABLED_WEBHOOKS {
+            return None;
+        }
+        let is_recorded = |name: &str| map.overrides.get(name).is_some_and(|it| it.is_disabled);
+        let (breaker, _) = self.breakers.all().into_iter().find(|(name, (_, it))| {
+            // An operator may just have enabled it again.
+            it.apply_override(map.overrides.get(name), self.wall.confirmed_ms());
+            it.is_disabled() && !is_recorded(name)
+        })?;
+        let put = PutBrake { breaker, set_at_ms: self.wall.confirmed_ms(), is_disabled: true, ..PutBrake::default() };
+        Some(tokio::spawn(async move {
+            // After a failure, the next sample finds the breaker again.
+            let _recorded = cluster.change_map(Change::PutBrake(put)).await;
+        }))
     }
 
     /// Applies manual overrides to the circuit breakers, and returns how many classes are shed manually.
