@@ -57,6 +57,8 @@ pub struct ForcedTakeover {
     /// The replicas from which the groups continue.
     pub survey: SiteProgress,
     fencing: Fencing,
+    /// No surviving node runs a release that could not read the record of the recovery.
+    may_record_recovery: bool,
 }
 
 impl Cluster {
@@ -197,7 +199,8 @@ impl Node {
         };
         self.run_on_all(&nodes, force).await.map_err(interrupted)?;
         self.await_leaders(fencing.term).await.map_err(interrupted)?;
-        Ok(ForcedTakeover { survey, fencing })
+        let may_record_recovery = map.log_level() >= level::SERVED && reports.values().all(|it| it.knows_recoveries);
+        Ok(ForcedTakeover { survey, fencing, may_record_recovery })
     }
 
     /// Checks that no surviving node can reach a node that is to be expelled. Nodes that an interrupted takeover has
@@ -280,9 +283,7 @@ impl Node {
             groups: groups.collect(),
             node_ids: nodes,
             fencing: forced.map(|it| it.fencing.to_proto()),
-            recovery: forced
-                .filter(|_| map.log_level() >= level::RECOVERIES)
-                .map(|it| self.recovery_of(map, it).into()),
+            recovery: forced.filter(|it| it.may_record_recovery).map(|it| self.recovery_of(map, it).into()),
         })
     }
 

@@ -75,6 +75,7 @@ impl Node {
             answering,
             unfinished: unfinished.map(|fencing| fencing.to_proto()),
             members: members.collect(),
+            knows_recoveries: true,
         })
     }
 

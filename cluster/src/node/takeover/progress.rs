@@ -10,7 +10,7 @@ impl Cluster {
     /// Returns the step that keeps sales and doors closed, if any. An unfinished takeover comes before the first.
     pub fn recovery_step(&self) -> Option<RecoveryStep> {
         let map = self.map();
-        if map.log_level() >= level::RECOVERIES && self.inner.fence.pending_fencing(&map).is_some() {
+        if map.log_level() >= level::SERVED && self.inner.fence.pending_fencing(&map).is_some() {
             return Some(RecoveryStep::Reinstating);
         }
         map.recovery.as_ref().map(|it| it.step()).filter(|step| *step != RecoveryStep::Done)
