@@ -7,6 +7,7 @@ use actix_web::middleware::Next;
 use actix_web::web::Data;
 use actix_web::{Error, ResponseError as _};
 use onsale_api::problem::{Problem, Reason};
+use onsale_cluster::SalesStop;
 
 use crate::state::AppState;
 
@@ -18,9 +19,13 @@ pub(crate) async fn refuse_requests(
     // A door would take the offline bundle of a replaced history for a current one.
     if let Some(stop) = app.and_then(|app| app.admin.sales_stop())
         && path.starts_with("/v1/events")
-        && (!request.method().is_safe() || path.ends_with("/gate/bundle"))
+        && (!request.method().is_safe() || path.ends_with("/gate/bundle") || path.ends_with("/gate/updates"))
     {
-        let response = Problem::new(Reason::NotReady, stop.to_string()).error_response();
+        let reason = match stop {
+            SalesStop::Replaced => Reason::ClusterReplaced,
+            SalesStop::Unchecked | SalesStop::LeaseExpired => Reason::NotReady,
+        };
+        let response = Problem::new(reason, stop.to_string()).error_response();
         return Ok(request.into_response(response));
     }
     Ok(next.call(request).await?.map_into_boxed_body())

@@ -32,5 +32,6 @@ fn old_server_neither_sells_nor_admits_after_its_replacement_has_started() {
         let response = request.send_to(&old.nodes()[0].http_address);
         assert_eq!(response.status, 503, "{path}: {}", response.text());
         assert_contains(&response.text(), "has replaced this cluster");
+        assert_eq!(response.json()["retry"], "never");
     }
 }

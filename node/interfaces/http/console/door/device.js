@@ -113,11 +113,13 @@ async function call(method, path, body, limitMs = 8000) {
 }
 
 /**
- * Returns whether a call failed because the cluster could not answer.
+ * Returns whether a call failed because the cluster could not answer. The list of a replaced one must admit nobody.
  * @param {unknown} error
  */
 export const isOutage = (error) =>
-  error instanceof Problem && (error.status === 0 || error.status === 429 || error.status >= 500);
+  error instanceof Problem &&
+  error.reason !== "CLUSTER_REPLACED" &&
+  (error.status === 0 || error.status === 429 || error.status >= 500);
 
 /**
  * @param {unknown} error

@@ -413,6 +413,7 @@ console-problem-BUSY = The server is busy
 console-problem-CHANNEL_QUOTA = The remaining seats are allocated to other channels
 console-problem-CODE_UNCONFIRMED = That promo code cannot be checked right now
 console-problem-CODE_USED_UP = That promo code is used up, or is in another cart
+console-problem-CLUSTER_REPLACED = This server has been replaced: use the new one
 console-problem-CONFLICT = This is not possible right now
 console-problem-DEADLINE_PASSED = The request took too long
 console-problem-DISK_FULL = The server's disk is full

@@ -397,6 +397,7 @@ console-problem-BUSY = 服务器繁忙
 console-problem-CHANNEL_QUOTA = 剩余座位已留给其他渠道
 console-problem-CODE_UNCONFIRMED = 暂时无法核验该优惠码
 console-problem-CODE_USED_UP = 该优惠码已用完，或正被其他购物车占用
+console-problem-CLUSTER_REPLACED = 此服务器已被替换，请使用新服务器
 console-problem-CONFLICT = 当前无法执行
 console-problem-DEADLINE_PASSED = 请求超时
 console-problem-DISK_FULL = 服务器磁盘已满
