@@ -166,7 +166,7 @@ fn check_ticket(
     passage: &Passage,
 ) -> Verdict {
     if let (Claim::Code(code), Ok(current)) = (claim, ticket.id.parse::<TicketId>()) {
-        // The order's fingerprint differs if the number was reused after a test sale was reset.
+        // The order's fingerprint differs if the number was reused after a restore, or a reset of a test sale.
         if code.ticket.fingerprint != current.fingerprint {
             return Verdict::refusal(Reason::Invalid, message!("gate.reset"));
         }

@@ -3,7 +3,7 @@
 // The *bundle* has the event's entry rules and public key. A *claim* is what the attendee presents: a code, a ticket
 // number or a *medium* (a wristband or card). A *proof* is the content of a verified code. In a ticket's ID, `place` is
 // its position in the order, `generation` rises with each reissue, and `print` is a fingerprint that tells it from a
-// ticket with the same number before the event was reset.
+// ticket that had the same number before a restore or a reset of the test data.
 
 import { sentence } from "../detail.js";
 import { barcodeKey, checkLetters, readCode, readNumber, ticketId } from "./codes.js";
@@ -98,7 +98,7 @@ function check(bundle, { ticket, proof }, scan) {
     const shown = ticketId(proof.id);
     const known = ticketId(ticket.id);
     if (shown.print !== known.print) {
-      return ["invalid", sentence("gate.reset", "the barcode was issued before the event was reset")];
+      return ["invalid", sentence("gate.reset", "the barcode belongs to an order that was lost in a restore, or deleted with the test data")];
     }
     if (shown.generation < known.generation) {
       return reissued();
