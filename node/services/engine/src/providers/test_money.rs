@@ -36,6 +36,11 @@ impl Providers {
         self
     }
 
+    /// Returns whether the partner API listens beyond loopback.
+    pub fn has_remote_partners(&self) -> bool {
+        self.has_remote_partners
+    }
+
     /// Returns the accounts that buyers can choose now. An event in test mode keeps its live accounts for later.
     pub fn offered_by(&self, sale: SaleId) -> Vec<Arc<Provider>> {
         let mut providers = self.of_event(sale);

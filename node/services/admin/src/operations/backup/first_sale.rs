@@ -1,4 +1,4 @@
-//! Keeps a new installation with a public shop from opening its first real sale while one lost disk would end it.
+//! Keeps a new installation with a public URL from opening its first real sale while one lost disk would end it.
 //!
 //! The check comes before everything that opens a sale, at once or later. The map records that it has passed, so no
 //! later failure of the backup stops a sale.
@@ -31,9 +31,12 @@ impl Admin {
         is_public(self.public_url()) || self.providers().has_any_public_shop()
     }
 
-    /// The built-in HTTPS always serves a shop. With only a public console, a missing backup is just a problem.
+    /// The built-in HTTPS always serves a shop. If only the console is public, nothing but the counter can sell, and a
+    /// missing backup is just a problem.
     pub(super) fn guards_first_sale(&self) -> bool {
-        !self.map().has_cleared_sales() && self.providers().has_any_public_shop()
+        let providers = self.providers();
+        !self.map().has_cleared_sales()
+            && (providers.has_any_public_shop() || providers.has_remote_partners() && is_public(self.public_url()))
     }
 
     pub(crate) async fn sales_await_backup(&self) -> bool {
