@@ -59,7 +59,7 @@ impl Site {
         let route = format!("POST /v1/events?name=Gala&dedupe=true&organiser={name}");
         let event = self.ok(&self.operator, &route, plan);
         let (event, api) = (event["event_id"].as_u64().unwrap(), self.local.api());
-        self.ok(&self.operator, &format!("PUT /v1/events/{event}/sellers"), json!({ "invited_only": false }));
+        api.admit_all_partners(event).unwrap();
         api.set_prices(event, PRICES).unwrap();
         api.command(event, "open").unwrap();
         Organiser { key: new_key["key"].as_str().unwrap().into(), event }

@@ -8,6 +8,7 @@ use onsale_api::requests::{EnableQueue, MoveQueue, Note, QueueSettings, SeatList
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
 use onsale_audit::export::{self, SignedCheckpoint};
+use onsale_cluster::level;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;
@@ -131,6 +132,8 @@ struct Groups {
 #[derive(Deserialize)]
 struct Nodes {
     nodes: Vec<NodeView>,
+    #[serde(default)]
+    log_level: level::Level,
 }
 
 #[derive(Deserialize)]
@@ -196,9 +199,17 @@ impl Api {
         let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
         let created: Event = slow_api.call(Method::Post, "/v1/events", &body).context("cannot create the event")?;
         // The tools add their partners later, and all of them sell.
-        let sellers = format!("/v1/events/{}/sellers", created.event_id);
-        self.call_raw(Method::Put, &sellers, br#"{"invited_only":false}"#).context("cannot admit the partners")?;
+        self.admit_all_partners(created.event_id).context("cannot admit the partners")?;
         Ok(created)
+    }
+
+    /// Lets every partner sell a new event. A cluster of an earlier release does so anyway, and may lack the route.
+    pub fn admit_all_partners(&self, event: u64) -> anyhow::Result<()> {
+        let Nodes { log_level, .. } = self.call(Method::Get, "/v1/nodes", b"")?;
+        if log_level >= level::SAFE_DEFAULTS {
+            self.call_raw(Method::Put, &format!("/v1/events/{event}/sellers"), br#"{"invited_only":false}"#)?;
+        }
+        Ok(())
     }
 
     /// Sets an event's price list, given as TOML.
@@ -405,7 +416,7 @@ impl Api {
     }
 
     pub fn nodes(&self) -> anyhow::Result<Vec<NodeView>> {
-        let Nodes { nodes } = self.call(Method::Get, "/v1/nodes", b"")?;
+        let Nodes { nodes, .. } = self.call(Method::Get, "/v1/nodes", b"")?;
         Ok(nodes)
     }
 
