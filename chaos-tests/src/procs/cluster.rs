@@ -4,10 +4,11 @@
 //! A parameter named `at` is a node's index, which is its ID minus one.
 
 use std::path::{Path, PathBuf};
-use std::process::ExitStatus;
+use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use onsale_cluster::level;
 use onsale_server::config::{Config, Founder};
 use onsale_tools::local::api::{self, Api};
 use onsale_tools::local::ports;
@@ -219,7 +220,7 @@ impl Cluster {
         };
         config.http.operator_key.clone_from(&self.operator_key);
         // Nodes in network namespaces have addresses that are not on loopback.
-        config.tls.allow_plaintext = self.network.is_some();
+        config.tls.allow_plaintext = self.network.is_some() && !predates_required_tls(&node.binary);
         // Small segments are created and deleted even in a short run.
         config.log.segment_mib = SEGMENT_MIB;
         config.raft.entry_bytes_max = ENTRY_BYTES_MAX;
@@ -507,6 +508,16 @@ fn remove_defaults(table: &mut Table, defaults: &Table) {
         }
         (value, defaults) => defaults != Some(value),
     });
+}
+
+/// Returns whether a program is older than the first release that needs `tls.allow_plaintext` without TLS. It refuses
+/// that setting, and a cluster that it has founded does not need it after an upgrade.
+fn predates_required_tls(binary: &Path) -> bool {
+    let numbers = |version: &str| -> Vec<u32> { version.split('.').map_while(|it| it.parse().ok()).collect() };
+    let output = Command::new(binary).arg("--version").output().map(|it| it.stdout).unwrap_or_default();
+    let output = String::from_utf8_lossy(&output);
+    let version = output.split_whitespace().nth(1);
+    version.is_some_and(|it| numbers(it) < numbers(level::first_release(level::KEPT_DEFAULTS)))
 }
 
 /// Returns 32 random hexadecimal digits.

@@ -115,7 +115,7 @@ scenarios! {
     "two_versions", 3, "half of the nodes run another version, then none do", [
         (TwoVersions, 2000),
     ];
-    "upgrade", 3, "all nodes go from the latest release to this one", [(Upgrade, 0)];
+    "upgrade", 3, "all nodes go from the latest release to this one, for good", [(Upgrade, 0)];
     "failover", 5, "the leader is killed repeatedly, and write gaps are measured", [(KillLeader, 0)];
     "failover_paused", 5, "the leader is stopped again and again", [(PauseLeader, 0)];
     "failover_isolated", 5, "the leader is isolated again and again", [(LeaderIsolated, 0)];
