@@ -101,7 +101,7 @@ impl Sale {
             } else if is_exempt {
                 SaleAction::House
             } else {
-                SaleAction::Purchase
+                SaleAction::Counter
             };
             let pick = |sale: &mut Sale, old_price: Option<&Price>| {
                 sale.with_open_entry_for(mode, &cmd, sale.now_ms, |sale, cmd| {

@@ -34,7 +34,7 @@ impl Sale {
         class: u8,
         party: u8,
     ) -> Result<Done, Rejection> {
-        let phase = self.phase_at(self.now_ms);
+        let phase = self.online_phase_at(self.now_ms);
         if phase == Phase::Closed {
             return Err(Rejection::NotOnSale { phase });
         }

@@ -46,7 +46,7 @@ impl Sale {
         if self.room.is_some() {
             return Err(Rejection::QueueRequired);
         }
-        let phase = self.phase_at(self.now_ms);
+        let phase = self.online_phase_at(self.now_ms);
         // An announced event may still get a waiting room.
         if matches!(phase, Phase::Announced | Phase::Closed) {
             return Err(Rejection::NotOnSale { phase });
@@ -71,7 +71,7 @@ impl Sale {
     #[inline]
     pub(crate) fn has_waitlist(&self) -> bool {
         !self.vault.waitlist().is_empty()
-            && self.phase_at(self.now_ms) != Phase::Closed
+            && self.online_phase_at(self.now_ms) != Phase::Closed
             && self.after_sale_header().status != EventStatus::Cancelled
     }
 
@@ -80,7 +80,7 @@ impl Sale {
     pub(crate) fn waitlist_round(&self, now_ms: u64) -> Vec<u32> {
         if !self.has_waitlist()
             || now_ms < self.after_sale_header().waitlist_next_ms
-            || self.phase_at(now_ms) != Phase::Open
+            || self.online_phase_at(now_ms) != Phase::Open
         {
             return Vec::new();
         }

@@ -26,7 +26,7 @@ impl Sale {
         until_ms: u64,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
+        self.check_on_sale(SaleAction::Counter, [], self.now_ms)?;
         self.check_not_gift_cards()?;
         let seller = self.policy().seller(request.partner);
         if seller.is_none_or(|seller| seller.kind != SellerKind::PointOfSale) {
@@ -51,7 +51,7 @@ impl Sale {
         if price.as_ref().is_some_and(|it| self.needs_group(it)) {
             return Err(Rejection::GroupOpen);
         }
-        self.check_places_on_sale(SaleAction::Purchase, &places, price.as_ref())?;
+        self.check_places_on_sale(SaleAction::Counter, &places, price.as_ref())?;
         self.check_leased_type(request.channel)?;
         let held = self.hold_exact_seats(hold, &places, price, changes)?;
 

@@ -21,8 +21,10 @@ use crate::sale::Sale;
 /// The kinds of operation that the guard distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum SaleAction {
-    /// Takes available places: a hold, a lease, an exchange for named seats, or a late payment.
+    /// Takes available places: a hold, an exchange for named seats, or a late payment.
     Purchase,
+    /// A purchase at the counter, or the lease of an offline box office. Both serve latecomers.
+    Counter,
     /// A purchase of complimentary tickets or house seats, which is also possible before the sale opens.
     House,
     /// Turns a hold into an order. Existing holds are honoured after the sale is paused or closed.
@@ -47,6 +49,11 @@ impl Sale {
         if phase != Phase::Open {
             self.check_while_not_open(action, phase)?;
         }
+        if matches!(action, SaleAction::Purchase | SaleAction::Resale)
+            && self.counter_only_ms().is_some_and(|from_ms| from_ms <= now_ms)
+        {
+            return Err(Rejection::NotOnSale { phase: Phase::Closed });
+        }
         // Checkouts may continue, because an operator may change the date and the entry rules in separate steps.
         if action != SaleAction::Checkout && self.entry_misses_event(now_ms) {
             return Err(Rejection::NoEntry);
@@ -58,7 +65,7 @@ impl Sale {
         let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
         match action {
             SaleAction::House if phase == Phase::Announced => Ok(()),
-            SaleAction::Purchase | SaleAction::House => Err(Rejection::NotOnSale { phase }),
+            SaleAction::Purchase | SaleAction::Counter | SaleAction::House => Err(Rejection::NotOnSale { phase }),
             // Commands logged before this guard existed allowed the remaining actions in any phase, and must replay
             // alike.
             _ if !self.has(Feature::SalesGuard) => Ok(()),

@@ -8,6 +8,9 @@ use crate::sale::Sale;
 use crate::schedule::Schedule;
 use crate::ticket::Ticket;
 
+/// How long after its start an event without a known end is still sold online.
+const LATE_SALE_MS: u64 = 15 * 60_000;
+
 impl Sale {
     /// Returns `None` for an event without a date. Until the first `SetSchedule`, only a policy knows the start.
     pub fn event_starts_ms(&self) -> Option<u64> {
@@ -38,6 +41,32 @@ impl Sale {
         // Before this feature, sales continued after the gates had closed.
         let gates_ms = gates_ms.filter(|_| self.has(Feature::SalesGuard));
         gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
+    }
+
+    /// Returns the time from which only the counter sells. That is soon after the start if the event's end is only
+    /// assumed, because only its staff can tell whether it is over. Time slots and timetables have their own deadlines.
+    #[inline]
+    pub(crate) fn counter_only_ms(&self) -> Option<u64> {
+        let schedule = self.after_sale_header().schedule.as_ref()?;
+        let starts_ms = schedule.starts_at_ms?;
+        let assumed_ms = starts_ms.saturating_add(schedule.default_duration_ms?);
+        let (timetable, inventory) = (&self.after_sale.timetable, &self.policy().inventory);
+        let is_assumed = self.has(Feature::LateSales)
+            && schedule.ends_at_ms.or(schedule.sale_closes_at_ms).or(timetable.gates_close_ms()).is_none()
+            && timetable.event_ends_ms(schedule) == Some(assumed_ms)
+            && inventory.slots.is_empty()
+            && inventory.line.as_ref().is_none_or(|line| line.minutes.is_empty());
+        is_assumed.then_some(starts_ms.saturating_add(LATE_SALE_MS).min(assumed_ms))
+    }
+
+    /// Returns the time from which shops and partners sell nothing.
+    pub fn online_sale_closes_ms(&self) -> Option<u64> {
+        self.counter_only_ms().or_else(|| self.sale_closes_ms())
+    }
+
+    /// Works like `phase_at`, for shops and partners.
+    pub fn online_phase_at(&self, now_ms: u64) -> Phase {
+        self.phase_until(self.online_sale_closes_ms(), now_ms.max(self.now_ms))
     }
 
     /// Returns when the sales window closes. Returns `None` if the entry rules determine that, because they are checked

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use onsale_domain::Sale;
 use onsale_domain::check_in::EntryRule;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Service};
+use onsale_domain::command::{CategoryChoice, Command, CounterCart, HoldLine, PlaceHold, Service};
 use onsale_domain::ids::{BuyerId, HoldId};
 use onsale_domain::policy::Policy;
 use onsale_domain::rejection::Phase;
@@ -55,6 +55,41 @@ fn default_duration_ends_an_event_unless_entry_begins_on_a_later_day() {
         policy.entry.rules = vec![EntryRule { from_ms, ..EntryRule::default() }];
         shop.run(Service::SetPolicy { policy: Arc::new(policy) });
         assert_eq!([ends_ms - 1, ends_ms].map(|at_ms| shop.sale.phase_at(at_ms)), [Phase::Open, Phase::Closed]);
+    }
+}
+
+#[test]
+fn only_the_counter_serves_latecomers_if_the_end_is_assumed() {
+    const MINUTE_MS: u64 = 60_000;
+    let assumed =
+        Schedule { starts_at_ms: Some(START_MS), default_duration_ms: Some(180 * MINUTE_MS), ..Schedule::default() };
+    let end = Some(START_MS + 120 * MINUTE_MS);
+    for (schedule, minutes, sells_online, sells_at_counter) in [
+        (assumed, 14, true, true),
+        (assumed, 15, false, true),
+        (assumed, 180, false, false),
+        (Schedule { ends_at_ms: end, ..assumed }, 90, true, true),
+        (Schedule { sale_closes_at_ms: end, ..assumed }, 90, true, true),
+        (Schedule { default_duration_ms: None, ..assumed }, 90, true, true),
+    ] {
+        let mut shop = Shop::new("");
+        shop.run(Service::SetSchedule { schedule });
+        shop.now_ms = START_MS + minutes * MINUTE_MS;
+        let lines = vec![HoldLine::General { section: 0, quantity: 1 }];
+        let online = shop.apply(Command::PlaceHold(PlaceHold {
+            hold: HoldId(901),
+            buyer: BuyerId(1),
+            ttl_ms: 0,
+            lines: &lines,
+            seats: &[],
+            sections: &[],
+            token: None,
+            options: None,
+        }));
+        let cart = Box::new(CounterCart { lines, ..CounterCart::default() });
+        let counter = shop.apply(Service::HoldAtCounter { hold: HoldId(902), cart });
+        assert_eq!((online.is_ok(), counter.is_ok()), (sells_online, sells_at_counter), "{minutes} {schedule:?}");
+        assert_eq!(shop.sale.online_phase_at(shop.now_ms) == Phase::Open, sells_online);
     }
 }
 

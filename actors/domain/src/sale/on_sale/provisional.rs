@@ -15,6 +15,9 @@ impl Sale {
         if self.has_cached_outcome(request.partner, request.key) || self.has_referenced_call(request) {
             return None;
         }
+        if matches!(request.command, Command::PlaceHold(_)) && self.passes_by(self.counter_only_ms(), later_ms) {
+            return Some(Rejection::NotOnSale { phase: Phase::Closed });
+        }
         match &request.command {
             Command::PlaceHold(it) => self
                 .purchase_rejection(it.lines, it.seats, it.sections, later_ms)
