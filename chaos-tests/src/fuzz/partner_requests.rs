@@ -305,7 +305,7 @@ pub fn corpus() -> Vec<Vec<u8>> {
         seats: vec![pb::SeatRun { section: 1, first: 5, count: 2 }],
         ..Default::default()
     };
-    let list = pb::ListEventsRequest { page_size: 10, page_token: "1f".to_owned() };
+    let list = pb::ListEventsRequest { page_size: 10, page_token: "1f".to_owned(), ..Default::default() };
     let seat_map = pb::GetSeatMapRequest {
         event_id: 1,
         if_none_match: "etag".to_owned(),

@@ -239,7 +239,11 @@ async fn rejections_include_details() {
 async fn catalogue_supports_pagination_and_etags() {
     let node = TestNode::open(1, 5).await;
     let mut catalogue = CatalogueServiceClient::new(node.channel.clone());
-    let list = |page_size, page_token: &str| ListEventsRequest { page_size, page_token: page_token.into() };
+    let list = |page_size, page_token: &str| ListEventsRequest {
+        page_size,
+        page_token: page_token.into(),
+        ..Default::default()
+    };
     let page = catalogue.list_events(node.auth(list(0, ""))).await.unwrap().into_inner();
     assert_eq!(page.events.len(), 1);
     assert_eq!(page.events[0].event_id, EVENT);

@@ -65,7 +65,7 @@ impl CatalogueService for Catalogue {
 
     async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<Response<ListEventsResponse>, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
-        let ListEventsRequest { page_size, page_token } = request.into_inner();
+        let ListEventsRequest { page_size, page_token, .. } = request.into_inner();
         let mut violations = onsale_engine::input::Violations::default();
         let page_size = match page_size as usize {
             0 => PAGE_DEFAULT,

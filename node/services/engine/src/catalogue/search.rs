@@ -74,6 +74,7 @@ impl Search {
             first_day,
             last_day,
             organiser,
+            include_test_events: _,
             one_per_series: _,
             with_facets: _,
             bought_with_event_id: _,
