@@ -51,6 +51,7 @@ pub struct Extensions {
     pub erased_buyers: Option<Arc<crate::buyer_limits::ErasedBuyers>>,
     /// The generations that tickets had reached before `Feature::NewTicketNumbers`. Those keep the first number.
     pub kept_numbers: Arc<BTreeMap<TicketNumber, u16>>,
+    pub public_numbers: Arc<crate::ticket_numbers::PublicNumbers>,
     pub clock_offsets: Arc<crate::clock_offsets::ClockOffsets>,
 }
 
@@ -80,7 +81,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets]
+    [823: 1 clock_offsets, 2 public_numbers]
     references
     sellers
     referrals

@@ -141,6 +141,7 @@ features! {
     // Release 0.5.
     5 SafeDefaults "A setting that a new event omits has its safe value.";
     5 KeptStandingPlaces "Standing places are kept for the renewal of season tickets.";
+    5 KeyedTicketNumbers "The letters of a new or reissued ticket's number depend on the event's secret.";
     5 LateSales "If an event's end is only assumed, only the counter sells from 15 minutes after its start.";
     5 DepartedTrips "Only the counter sells a trip after its scheduled departure.";
     5 Presale "A price list can have a presale, which holds back every public ticket type and season tickets.";

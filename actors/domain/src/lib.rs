@@ -8,7 +8,7 @@
 //!                 │          │ checks each part first, then changes them
 //!       idempotency          ├─ seating:      seats, best available, holds, limits; knows no money
 //!                            ├─ orders:       orders, payments and their prices
-//!                            ├─ ticket:       which ticket codes are valid
+//!                            ├─ ticket:       which ticket codes are valid; ticket_numbers: their letters
 //!                            ├─ after_sale:   policy, check_in, returns, ledger, outbox
 //!                            ├─ vault:        encrypted personal data
 //!                            ├─ season:       this event's parts of season tickets
@@ -123,6 +123,7 @@ mod sorted_table;
 pub mod state;
 mod tag_index;
 mod ticket;
+pub mod ticket_numbers;
 pub mod till;
 pub mod vault;
 pub mod venue;

@@ -171,7 +171,11 @@ impl Sale {
             let kept = std::sync::Arc::make_mut(&mut self.extensions.kept_numbers);
             kept.extend(self.ticket_codes.generations());
         }
+        let had_keyed_numbers = self.has_keyed_numbers();
         self.level = self.level.max(level);
+        if self.has_keyed_numbers() && !had_keyed_numbers {
+            self.keep_public_numbers();
+        }
         self.idempotency.raise_level(self.level);
         self.seating.raise_level(self.level);
     }

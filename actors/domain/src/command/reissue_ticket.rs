@@ -1,9 +1,6 @@
 //! `ReissueTicket`: replaces a lost or leaked ticket code, in any phase. The old code stops working, and the ticket
 //! keeps its holder and its scans. A season ticket is reissued in all of its events.
 
-use std::collections::BTreeSet;
-use std::sync::Arc;
-
 use super::service::check_len;
 use crate::after_sale::{CodeChange, OutboxTopic};
 use crate::command::Request;
@@ -12,8 +9,7 @@ use crate::ids::OrderId;
 use crate::outcome::{Done, SeatRuns};
 use crate::rejection::Rejection;
 use crate::sale::Sale;
-use crate::state::SaleState;
-use crate::ticket::{Ticket, TicketNumber};
+use crate::ticket::Ticket;
 
 impl Sale {
     pub(crate) fn reissue_ticket(
@@ -32,27 +28,6 @@ impl Sale {
         self.reissue_card(&ticket);
         self.replace_gift_code(&ticket);
         Ok(self.done(0, SeatRuns::default()))
-    }
-
-    /// Returns the generation from which the letters of a ticket's number are computed.
-    pub fn number_generation(&self, ticket: TicketNumber) -> u16 {
-        let generation = self.ticket_codes.generation(ticket);
-        let is_kept =
-            !self.has(Feature::NewTicketNumbers) || self.extensions.kept_numbers.get(&ticket) == Some(&generation);
-        if is_kept { 0 } else { generation }
-    }
-
-    /// Gives the tickets of reinstated orders the numbers that their holders know.
-    pub fn reinstate_kept_numbers(&mut self, recorded: &SaleState, orders: &BTreeSet<OrderId>) {
-        let keeps_all = !Feature::NewTicketNumbers.is_active_at(recorded.level);
-        for (ticket, generation) in recorded.ticket_codes.generations() {
-            if (keeps_all || recorded.extensions.kept_numbers.get(&ticket) == Some(&generation))
-                && self.number_generation(ticket) == generation
-                && self.nth_order(ticket.order).is_some_and(|it| orders.contains(&it))
-            {
-                Arc::make_mut(&mut self.extensions.kept_numbers).insert(ticket, generation);
-            }
-        }
     }
 
     /// Rejects a ticket whose generation counter is exhausted, because its old code would stay valid.

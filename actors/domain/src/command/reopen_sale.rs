@@ -27,6 +27,7 @@ impl Sale {
         }
         self.ticket_codes.clear();
         self.extensions.kept_numbers = Default::default();
+        self.extensions.public_numbers = Default::default();
         self.extensions.memberships = self.memberships().and_then(|it| it.without_orders());
         self.extensions.corrections = Default::default();
         self.extensions.invoices = Default::default();

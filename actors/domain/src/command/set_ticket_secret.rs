@@ -10,6 +10,9 @@ impl Sale {
         self.changing = true;
         if self.ticket_codes.secret.is_none() {
             self.ticket_codes.secret = Some(secret);
+            if self.has_keyed_numbers() {
+                self.keep_public_numbers();
+            }
             self.send_season_key();
         }
         Ok(self.done(0, SeatRuns::default()))

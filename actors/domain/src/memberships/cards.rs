@@ -11,6 +11,7 @@ use crate::ids::OrderId;
 use crate::sale::Sale;
 use crate::stored::Stored as _;
 use crate::ticket::{Ticket, TicketNumber};
+use crate::ticket_numbers::NumberEnding;
 use crate::vault::{Envelope, Origin};
 
 /// The place under which an order's period is stored. It applies to the cards without a record of their own.
@@ -61,6 +62,7 @@ pub struct Card {
     pub number: TicketNumber,
     pub generation: u16,
     pub number_generation: u16,
+    keyed_ending: Option<u16>,
     pub period: Period,
     pub status: CardStatus,
     /// Its renewal is valid already, and has its allowance of member tickets.
@@ -100,9 +102,18 @@ stored!(Record: period [870: 1 ended_on] is_ended renewed_by);
 stored!(CardChange: order place period is_ended);
 stored!(Redating: order place before after);
 stored!(CardStatus: 1 Active, 2 Upcoming, 3 Expired, 4 Ended, 5 Suspended);
-stored!(Card: key order number generation number_generation period status [724: 1 is_superseded] can_renew contact holder);
+stored!(Card: key order number generation number_generation period status [724: 1 is_superseded, 2 keyed_ending] can_renew contact holder);
 stored!(CardSelection: 1 Contacts { numbers }, 2 Code { text }, 3 Words { text });
 stored!(PlanCards: plan is_test is_on_sale today cards refusal);
+
+impl Card {
+    pub fn number_ending(&self) -> NumberEnding {
+        match self.keyed_ending {
+            Some(value) => NumberEnding::Keyed { value },
+            None => NumberEnding::Public { generation: self.number_generation },
+        }
+    }
+}
 
 impl CardStatus {
     pub fn name(self) -> &'static str {
@@ -194,6 +205,10 @@ impl Sale {
             number,
             generation: ticket.generation,
             number_generation: self.number_generation(number),
+            keyed_ending: match self.number_ending(number) {
+                NumberEnding::Keyed { value } => Some(value),
+                NumberEnding::Public { .. } => None,
+            },
             period,
             status,
             is_superseded: renewal

@@ -2,9 +2,10 @@
 
 use onsale_domain::TicketNumber;
 use onsale_domain::after_sale::Deal;
-use onsale_domain::command::Service;
+use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::rejection::Rejection;
+use onsale_domain::ticket_numbers::NumberEnding;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop};
@@ -155,4 +156,45 @@ fn resale_offer_that_an_earlier_release_made_beside_a_gift_cannot_be_bought() {
     shop.sale.raise_level(NEWEST_LEVEL);
     assert_eq!(shop.deal(Deal::Resale { ticket: FIRST, price: 5_000 }, 0), Err(Rejection::TicketGivenAway));
     shop.run(accept(order, gift));
+}
+
+#[test]
+fn issued_numbers_stay_and_later_ones_depend_on_the_secret() {
+    let [second, later] = [TicketNumber { order: 0, place: 1 }, TicketNumber { order: 1, place: 0 }];
+    // An event gains keyed numbers with the log level or with its secret, whichever comes last.
+    let numbers = |level, secret| {
+        let mut shop = Shop::at_level(level, PRICES, "notifications = 'mail'");
+        let order = shop.buy(2, "");
+        shop.run(Command::ReissueTicket { order, place: 0 });
+        shop.run(Command::SetTicketSecret { secret: [secret; 32] });
+        shop.sale.raise_level(NEWEST_LEVEL);
+        shop.buy(1, "");
+        assert_eq!([FIRST, second].map(|it| shop.sale.number_ending(it)), [1, 0].map(public));
+
+        shop.run(Command::ReissueTicket { order, place: 0 });
+        shop.run(Service::SendTicket { order, place: 0, holder: None, recipient: email("Bob") });
+        let endings = Vec::from_iter(shop.sale.number_endings(FIRST));
+        assert_eq!(endings[2..], [1, 0].map(public));
+        assert_eq!(shop.sale.number_endings(later).count(), 1);
+        [endings[0], endings[1], shop.sale.number_ending(later)]
+    };
+    let (one, other) = (numbers(4, 1), numbers(NEWEST_LEVEL, 2));
+    assert!(one[0] != one[1] && one.iter().zip(other).all(|(a, b)| *a != b), "{one:?} {other:?}");
+    assert!(one.iter().all(|it| matches!(it, NumberEnding::Keyed { .. })), "{one:?}");
+}
+
+fn public(generation: u16) -> NumberEnding {
+    NumberEnding::Public { generation }
+}
+
+#[test]
+fn order_that_is_reinstated_after_the_upgrade_keeps_its_public_number() {
+    let (mut shop, order) = bought(4);
+    shop.run(Command::SetTicketSecret { secret: [1; 32] });
+    let recorded = shop.sale.export();
+    let merged = onsale_domain::state::SaleState { level: NEWEST_LEVEL, ..recorded.clone() };
+    let mut merged = onsale_domain::Sale::restore(merged).unwrap();
+    assert_ne!(merged.number_ending(FIRST), public(0));
+    merged.reinstate_kept_numbers(&recorded, &[order].into());
+    assert_eq!(merged.number_ending(FIRST), public(0));
 }

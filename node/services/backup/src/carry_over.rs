@@ -445,6 +445,9 @@ fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>
             let kept = kept.map(|it| (it.ticket, it.generation)).collect();
             state.extensions.kept_numbers = Arc::new(kept);
         }
+        if Feature::KeyedTicketNumbers.is_active_at(state.level) {
+            state.extensions.public_numbers = Arc::clone(&last.extensions().public_numbers);
+        }
         if Feature::SeasonCards.is_active_at(state.level) {
             state.extensions.season_cards = Arc::clone(&last.extensions().season_cards);
         }

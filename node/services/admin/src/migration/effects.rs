@@ -46,6 +46,7 @@ fn effects(feature: Feature) -> Vec<Effect> {
         UploadFiles | LongCalendars | CorrectedPrices | OpenEndedEvents => vec![],
         SafeDefaults => vec![],
         KeptStandingPlaces => vec![],
+        KeyedTicketNumbers => when(|sale, _| is_in_use(sale)),
         LateSales => vec![],
         DepartedTrips => when(|sale, _| is_selling(sale) && sale.inventory().line.as_ref().is_some_and(|it| !it.minutes.is_empty())),
         Presale => vec![],

@@ -50,6 +50,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // `carry_forward` keeps them with the reissues, so that a lost card stays stopped.
         season_cards: _,
         kept_numbers: _,
+        public_numbers: _,
         // Undone, with the seats that they keep.
         renewals,
         // Undone with the plan, and reinstated with it.
@@ -224,6 +225,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         references: None,
         referrals: None,
         kept_numbers: Arc::default(),
+        public_numbers: Arc::default(),
     }
 }
 
@@ -234,6 +236,7 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         // `reapply` has merged them.
         holders: _,
         kept_numbers: _,
+        public_numbers: _,
         // `reinstate_purchases` takes those of the changed orders.
         purchases: _,
         checkout_terms,
