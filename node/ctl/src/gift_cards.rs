@@ -35,6 +35,16 @@ pub enum Verb {
         #[command(flatten)]
         owner: Owner,
     },
+    /// Let the tickets that a card has paid for admit, although its purchase is disputed or was charged back.
+    Honour {
+        /// The card's number, from `gift-cards list`.
+        number: u32,
+        /// Suspend them again.
+        #[arg(long)]
+        undo: bool,
+        #[command(flatten)]
+        owner: Owner,
+    },
     /// Stop a card from paying.
     Block {
         /// The card's number, from `gift-cards list`.
@@ -76,9 +86,13 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         ),
         Verb::Show { code, owner } => report(
             client.post(&owner.path("/lookup"), &json!({ "code": code }))?,
-            "number currency issued balance reserved is_blocked is_disputed",
-            &[("entries", "kind event_id order_id credited debited written_off")],
+            "number currency issued balance reserved is_blocked is_disputed is_honoured",
+            &[("entries", "kind event_id order_id credited debited written_off is_suspended")],
         ),
+        Verb::Honour { number, undo, owner } => {
+            let path = owner.path(&format!("/{number}/status"));
+            report(client.put(&path, &json!({ "is_honoured": !undo }))?, "log_index", &[])
+        }
         Verb::Block { number, undo, owner } => {
             let path = owner.path(&format!("/{number}/status"));
             report(client.put(&path, &json!({ "is_blocked": !undo }))?, "log_index", &[])

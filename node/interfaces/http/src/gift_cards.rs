@@ -23,7 +23,7 @@ pub fn routes(routes: &mut RouteTable) {
         .summary("Finds a gift card by its code.");
     routes.put("/v1/gift-cards/{card_number}/status", across_events(Refund), change)
         .query::<GiftCardQuery>().body::<ChangeGiftCard>().response::<Applied>()
-        .summary("Blocks or unblocks a gift card. No money moves.");
+        .summary("Blocks a gift card, or lets its suspended tickets admit, or undoes either. No money moves.");
     routes.put("/v1/events/{event_id}/gift-card-sales", needs(ManageEvents), sell)
         .response::<Applied>()
         .summary("Makes each ticket of an undated event a gift card that is worth its list price.");
@@ -47,8 +47,8 @@ async fn look_up(call: Call) -> Response {
 
 async fn change(call: Call) -> Response {
     let (caller, key, query) = (call.caller()?, call.key, call.query()?);
-    let (number, ChangeGiftCard { is_blocked }) = (call.numeric_param("card_number")?, call.json()?);
-    call.reply(move |admin| async move { admin.block_gift_card(&caller, key, query, (number, is_blocked)).await }).await
+    let (number, change) = (call.numeric_param("card_number")?, call.json::<ChangeGiftCard>()?);
+    call.reply(move |admin| async move { admin.change_gift_card(&caller, key, query, (number, change)).await }).await
 }
 
 async fn sell(call: Call) -> Response {

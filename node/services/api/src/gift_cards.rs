@@ -15,10 +15,13 @@ pub struct GiftCardQuery {
     pub page: Option<u32>,
 }
 
+/// Set exactly one field.
 #[derive(Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeGiftCard {
-    pub is_blocked: bool,
+    pub is_blocked: Option<bool>,
+    /// Lets the tickets that the card has paid for admit although its own payment is disputed or was taken back.
+    pub is_honoured: Option<bool>,
 }
 
 #[derive(Default, Serialize, JsonSchema)]
@@ -55,6 +58,8 @@ pub struct GiftCard {
     pub is_blocked: bool,
     /// The card cannot pay while the payment that bought it is disputed.
     pub is_disputed: bool,
+    /// Its tickets admit although that payment is disputed or was taken back.
+    pub is_honoured: bool,
     pub entries: Vec<GiftCardEntry>,
 }
 
@@ -70,6 +75,8 @@ pub struct GiftCardEntry {
     pub debited: i64,
     /// The organiser's loss, if the card was taken back after it had been spent.
     pub written_off: i64,
+    /// The order's tickets do not admit, because the card's own payment is disputed or was taken back.
+    pub is_suspended: bool,
 }
 
 #[derive(Serialize, JsonSchema)]

@@ -17,7 +17,8 @@ import { browserZone, money, t, timeElement } from "../text.js";
 const title = ({ number, code_ending }) => `#${number}${code_ending && ` · …${code_ending}`}`;
 
 /** @param {Api["GiftCard"]} gift */
-function status({ is_blocked, is_disputed, balance }) {
+function status({ is_blocked, is_disputed, balance, entries }) {
+  if (!is_disputed && entries.some(({ is_suspended }) => is_suspended)) return badge(t("gift.suspended"), "bad");
   if (is_blocked || is_disputed) return badge(t(is_blocked ? "gift.blocked" : "gift.disputed"), "bad");
   return balance > 0 ? badge(t("gift.active"), "good") : badge(t("gift.empty"));
 }
@@ -29,9 +30,9 @@ function status({ is_blocked, is_disputed, balance }) {
  */
 function showCard(page, owner, gift) {
   const path = withQuery(/** @type {const} */ (`/v1/gift-cards/${gift.number}/status`), owner);
-  const rows = gift.entries.map(({ kind, event_id, event_name, order_id, credited, debited }) => [
+  const rows = gift.entries.map(({ kind, event_id, event_name, order_id, credited, debited, is_suspended }) => [
     order_id ? link(event_name, `#/events/${event_id}/orders/${order_id}`) : event_name,
-    t(`gift.kind.${kind}`),
+    is_suspended ? badge(t("gift.suspended"), "bad") : t(`gift.kind.${kind}`),
     credited ? money(credited, gift) : "",
     debited ? money(debited, gift) : "",
   ]);
@@ -46,6 +47,11 @@ function showCard(page, owner, gift) {
     loss > 0 && mutedText(t("gift.written_off", { amount: money(loss, gift) })),
     bar(
       button(t("close"), close),
+      page.may("money:refund") &&
+        (gift.is_honoured || gift.entries.some(({ is_suspended }) => is_suspended)) &&
+        action(t(gift.is_honoured ? "gift.suspend" : "gift.honour"), (key) =>
+          send("PUT", path, { is_honoured: !gift.is_honoured }, key).then(close).then(page.reload),
+        ),
       page.may("money:refund") &&
         action(t(gift.is_blocked ? "gift.unblock" : "gift.block"), (key) =>
           send("PUT", path, { is_blocked: !gift.is_blocked }, key).then(close).then(page.reload),

@@ -1,7 +1,8 @@
 //! Issues an organiser's gift cards, and lists, finds and blocks them.
 
 use onsale_api::gift_cards::{
-    ConvertedVouchers, GiftCard, GiftCardEntry, GiftCardLiability, GiftCardList, GiftCardQuery, GiftCardRefund,
+    ChangeGiftCard, ConvertedVouchers, GiftCard, GiftCardEntry, GiftCardLiability, GiftCardList, GiftCardQuery,
+    GiftCardRefund,
 };
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::{Problem, Reason};
@@ -45,14 +46,22 @@ impl Admin {
         Ok(self.describe_gift_card(&card))
     }
 
-    pub async fn block_gift_card(
+    pub async fn change_gift_card(
         &self,
         caller: &Operator,
         key: IdempotencyKey,
         query: GiftCardQuery,
-        (number, is_blocked): (u32, bool),
+        (number, change): (u32, ChangeGiftCard),
     ) -> Answer<Applied> {
-        let command = Service::BlockGiftCard { is_test: query.test_mode, number, is_blocked };
+        let is_test = query.test_mode;
+        let command = match (change.is_blocked, change.is_honoured) {
+            (Some(is_blocked), None) => Service::BlockGiftCard { is_test, number, is_blocked },
+            (None, Some(is_honoured)) => {
+                self.require_level(onsale_domain::Feature::SuspendedTickets.level())?;
+                Service::HonourGiftCard { is_test, number, is_honoured }
+            }
+            _ => return Err(Problem::bad_request("set exactly one of `is_blocked` and `is_honoured`").into()),
+        };
         self.run_for_organiser(organiser(caller, &query)?, key, command).await
     }
 
@@ -158,6 +167,7 @@ impl Admin {
             credited: entry.credited,
             debited: entry.debited,
             written_off: entry.written_off,
+            is_suspended: entry.is_suspended,
         });
         GiftCard {
             number: card.number,
@@ -170,6 +180,7 @@ impl Admin {
             reserved: card.reserved(),
             is_blocked: card.is_blocked,
             is_disputed: card.is_disputed(),
+            is_honoured: card.is_honoured,
             entries: entries.collect(),
         }
     }
