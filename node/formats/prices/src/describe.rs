@@ -121,6 +121,7 @@ impl PriceList {
             limits.uses.map(|count| uses(count, "in total")),
             limits.uses_per_buyer.map(|count| uses(count, "per buyer")),
             audience.uses_per_code.filter(|count| *count < u32::MAX).map(|count| uses(count, "per code")),
+            rule.tickets_per_use.map(|count| format!("for up to {count} of an order's tickets")),
             limits.budget.map(|budget| match budget {
                 0 => "never applies, because its budget is zero".to_owned(),
                 _ if rule.gives_rest => {

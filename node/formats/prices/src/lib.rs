@@ -36,6 +36,7 @@ pub use list::{Event, PriceList, Unmatched};
 pub use onsale_units::slot::SlotStart;
 pub use quote::{Preview, Quote, QuoteError, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message};
 pub use redact::{is_redacted, redact};
+pub use rule::personal_code_size;
 pub use section::Section;
 
 /// The size limit of a price list.

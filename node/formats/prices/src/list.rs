@@ -22,6 +22,8 @@ pub struct PriceList {
     pub(super) zone: Option<Zone>,
     /// Each rule's slot: the weekdays and hours in which a performance must start for the rule to apply.
     pub(super) slots: Vec<Option<Slot>>,
+    /// The indexes of the single-use rules that omit `tickets_per_use`.
+    pub(super) default_sizes: Vec<usize>,
     /// Likely mistakes in the file, each with its line.
     pub(super) warnings: Vec<Message>,
 }
@@ -52,6 +54,26 @@ impl PriceList {
     pub fn allow_corrected(&mut self, is_allowed: bool) {
         let terms = &mut self.list.terms;
         terms.set_corrected(is_allowed && terms.is_corrected());
+        // The earlier arithmetic has no limit on tickets.
+        if !terms.is_corrected() {
+            self.keep_unlimited_codes(|_| true);
+        }
+    }
+
+    /// Lets single-use codes that omit `tickets_per_use` cover any number of tickets, if `is_kept` accepts their ID.
+    pub fn keep_unlimited_codes(&mut self, is_kept: impl Fn(&str) -> bool) {
+        for &at in &self.default_sizes {
+            if is_kept(&self.list.limits[at].id) {
+                self.list.terms.remove_ticket_limit(at);
+            }
+        }
+    }
+
+    /// Returns the IDs of the rules that omit `tickets_per_use` here, but have no limit in `stored`. That is the form
+    /// which an earlier release has given this list.
+    pub fn unlimited_codes_in(&self, stored: &List) -> Vec<String> {
+        let has_no_limit = |at: &&usize| stored.terms.rules().get(**at).is_some_and(|it| it.tickets_per_use.is_none());
+        self.default_sizes.iter().filter(has_no_limit).map(|at| self.list.limits[*at].id.clone()).collect()
     }
 
     pub fn currency(&self) -> Currency {

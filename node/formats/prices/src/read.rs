@@ -85,7 +85,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
 
     // Read the discount rules into parallel lists, with one element for each rule.
     let (mut limits, mut rules, mut slots) = (Vec::new(), Vec::new(), Vec::new());
-    let mut spans = Vec::new();
+    let (mut spans, mut default_sizes) = (Vec::new(), Vec::new());
     for value in rule_tables {
         if let Some(parsed) = rule::read(value, &mut scope, reader) {
             let id = &parsed.limits.id;
@@ -93,6 +93,7 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
             if !id.is_empty() && limits.iter().any(is_same) {
                 reader.error(value.span(), message!("terms.rule", id));
             }
+            default_sizes.extend(parsed.has_default_size.then_some(rules.len()));
             limits.push(parsed.limits);
             rules.push(parsed.rule);
             slots.push(parsed.slot);
@@ -130,7 +131,9 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
         terms,
         presale_until_ms,
     };
-    Some(PriceList { list, categories, sections, zone, slots, warnings: reader.warnings() })
+    let mut list = PriceList { list, categories, sections, zone, slots, default_sizes, warnings: reader.warnings() };
+    list.allow_corrected(true);
+    Some(list)
 }
 
 /// Reads `presale = { until = … }`, and returns its end.

@@ -60,6 +60,22 @@ pub struct ParsedRule {
     /// Its sections are indices into `Scope::sections`.
     pub rule: Rule,
     pub slot: Option<Slot>,
+    /// The file omits `tickets_per_use`, and the rule has the default of a single-use code.
+    pub has_default_size: bool,
+}
+
+/// Returns the tickets that a single-use code covers unless its list says otherwise: the fewest that get the discount.
+/// Returns `None` for any other rule, and for a fixed amount, which does not grow with the order.
+pub fn personal_code_size(rule: &Rule, limits: &Limits) -> Option<u16> {
+    let audience = &limits.audience;
+    let is_single_use = audience.uses_per_code == Some(1) || audience.needs_code() && limits.uses == Some(1);
+    let size = match &rule.kind {
+        Kind::Amount { .. } => return None,
+        Kind::Percent { .. } | Kind::Set { .. } | Kind::First { .. } => rule.min_count,
+        Kind::Cheapest { group, .. } => *group,
+        Kind::Bundle { of, .. } => of.iter().fold(0, |all: u16, (_, count)| all.saturating_add(*count)),
+    };
+    is_single_use.then_some(size.max(1))
 }
 
 /// Parses one rule. An invalid field is reported and replaced by a placeholder, so that all errors are found at once.
@@ -80,7 +96,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
     let sections = fields.get("sections");
     let types = types(fields.get("types"), scope, reader);
     let (from_ms, until_ms) = reader.period(&mut fields);
-    let rule = Rule {
+    let mut rule = Rule {
         kind: kind.unwrap_or(Kind::Percent { off_ppm: 0 }),
         types,
         sections: sections.map_or(Vec::new(), |names| scope.sections.read(names, reader)),
@@ -120,6 +136,18 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
     if has_empty_value(&mut fields, &["members", "channels", "types", "slot"]) {
         limits.budget = Some(0);
     }
+    let size = fields.get("tickets_per_use");
+    rule.tickets_per_use = match size {
+        None => personal_code_size(&rule, &limits),
+        Some(size) if size.get_ref().as_str().is_some_and(|it| it.eq_ignore_ascii_case("unlimited")) => None,
+        Some(size) => {
+            if matches!(rule.kind, Kind::Amount { .. }) {
+                reader.error(size.span(), "a fixed amount does not grow with the order. Remove `tickets_per_use`");
+            }
+            Some(count(Some(size), reader))
+        }
+    };
+    let has_default_size = size.is_none() && rule.tickets_per_use.is_some();
     // Warn of settings that have no effect, unless there was an error, whose placeholders could cause false warnings.
     if reader.error_count() == errors {
         if let Some(reason) = reach::contradiction(&rule, &limits.audience, scope.types) {
@@ -136,7 +164,7 @@ pub fn read(value: &Value<'_>, scope: &mut Scope<'_>, reader: &mut Reader<'_>) -
         }
     }
     fields.finish(reader);
-    Some(ParsedRule { limits, rule, slot })
+    Some(ParsedRule { limits, rule, slot, has_default_size })
 }
 
 fn kind(fields: &mut Fields<'_, '_>, scope: &Scope<'_>, reader: &mut Reader<'_>) -> Option<Kind> {

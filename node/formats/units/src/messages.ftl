@@ -666,7 +666,6 @@ console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
 console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold. Update `from` and `until`, or change the event's start first, which moves the entry rules
 console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
-console-detail-terms-free_code = one personal code of the discount { $rule } would make an order of any size free. Limit the discount to ticket types that have a maximum per order (`most`), or take off an amount
 console-detail-terms-unpriced_sale = the event has no prices. Set them first. If partners set their own, use `onsale ctl events open --without-prices`, or add `?without_prices=true`
 console-detail-terms-step = { $price } is not a multiple of `step`, which is { $step }
 console-detail-terms-tiers = two refund tiers end at the same time
@@ -748,6 +747,8 @@ console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a 
 console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
 console-detail-unsafe-prices = the sale is open or scheduled without prices, so partners issue tickets for which Onsale records no money
 console-detail-unsafe-prices_fix = set the prices under Prices and rules, unless partners set their own
+console-detail-unsafe-codes = a single-use promo code discounts an order of any size
+console-detail-unsafe-codes_fix = let each such code cover one ticket, or the smallest group that its discount needs
 console-detail-unsafe-v2_key = a WeChat Pay account has no API v2 key, so tickets that are refunded on the merchant platform admit until the next day
 console-detail-unsafe-v2_key_fix = enter the key under Payment accounts, or as `api_v2_key` in the configuration file
 console-detail-unsafe-rate = partners have no rate limit, so one of them can overload a node for all

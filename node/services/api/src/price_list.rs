@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::price::List;
+use onsale_domain::price::{List, Rule};
 use onsale_prices::{Event, PriceList};
 use onsale_proto::channel::v1::SeatMap;
 
@@ -32,6 +32,46 @@ pub fn for_event(source: &PriceList, map: &SeatMap, starts_at_ms: i64) -> Result
         ));
     }
     if errors.is_empty() { Ok(list) } else { Err(Problem::bad_request(errors.join("; "))) }
+}
+
+/// The single-use codes that cover any number of tickets although the next price list omits `tickets_per_use`.
+#[derive(Clone, Debug)]
+pub enum KeptCodes {
+    /// No limit can be stored until the upgrade is finished.
+    All,
+    /// The rules that the event has had since before there was a default.
+    Of(Vec<String>),
+}
+
+impl Default for KeptCodes {
+    fn default() -> KeptCodes {
+        KeptCodes::Of(Vec::new())
+    }
+}
+
+impl KeptCodes {
+    pub fn new(stored: Option<&onsale_domain::PriceList>, has_safe_defaults: bool) -> KeptCodes {
+        if !has_safe_defaults {
+            return KeptCodes::All;
+        }
+        let stored = stored.filter(|it| unlimited_codes(&it.list).next().is_some());
+        let ids = stored.and_then(|it| Some(read_stored(&it.source).ok()?.unlimited_codes_in(&it.list)));
+        KeptCodes::Of(ids.unwrap_or_default())
+    }
+
+    pub fn apply(&self, list: &mut PriceList) {
+        list.keep_unlimited_codes(|id| match self {
+            KeptCodes::All => true,
+            KeptCodes::Of(ids) => ids.iter().any(|it| it.eq_ignore_ascii_case(id)),
+        });
+    }
+}
+
+/// Returns the single-use codes that discount an order of any size, each with its ID and the size of a new one.
+pub fn unlimited_codes(list: &List) -> impl Iterator<Item = (&str, &Rule, u16)> {
+    let unlimited = list.terms.rules().iter().zip(&list.limits).filter(|(rule, _)| rule.tickets_per_use.is_none());
+    unlimited
+        .filter_map(|(rule, limits)| Some((limits.id.as_str(), rule, onsale_prices::personal_code_size(rule, limits)?)))
 }
 
 /// Returns the categories that have seats or standing places.
@@ -87,6 +127,26 @@ mod tests {
         for (file, cause) in [(&b"\n# Th\xe9\xe2tre"[..], "line 2 is neither UTF-8"), (b"PK\x03\x04", "XLSX")] {
             let detail = policy_text(file).unwrap_err().detail;
             assert!(detail.contains(cause), "{detail}");
+        }
+    }
+
+    #[test]
+    fn personal_code_of_an_earlier_release_stays_unlimited_until_its_size_is_stated() {
+        let file = |size: &str| {
+            let rule = format!("rule = {{ id = 'a', kind = 'percent', off = 50, uses_per_code = 1{size} }}");
+            format!("currency = 'EUR'\ntype.id = 'adult'\nprices.A = 5\n{rule}")
+        };
+        let save = |source: String, kept: KeptCodes| {
+            let mut parsed = read(&source).unwrap();
+            kept.apply(&mut parsed);
+            onsale_domain::PriceList { list: parsed.list, source }
+        };
+        let mut stored = save(file(""), KeptCodes::new(None, false));
+        for (size, expected) in
+            [("", None), (", tickets_per_use = 2", Some(2)), (", tickets_per_use = 'unlimited'", None), ("", Some(1))]
+        {
+            stored = save(file(size), KeptCodes::new(Some(&stored), true));
+            assert_eq!(stored.list.terms.rules()[0].tickets_per_use, expected, "{size}");
         }
     }
 

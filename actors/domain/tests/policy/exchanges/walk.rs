@@ -11,11 +11,11 @@ use super::*;
 use crate::policy::shop::Rng;
 
 const RULES: [&str; 8] = [
-    "kind = 'bundle', of = { adult = 4 }, price = 320, codes = 'X', uses = 1, reopens = false",
+    "kind = 'bundle', of = { adult = 4 }, price = 320, codes = 'X', uses = 1, tickets_per_use = 'unlimited', reopens = false",
     "kind = 'bundle', of = { adult = 4 }, price = 130",
     "kind = 'percent', off = 50, min_count = 4, budget = 250, uses_per_buyer = 1, reopens = false",
     "kind = 'percent', off = 25, min_count = 5",
-    "kind = 'percent', off = 50, codes = 'X', min_total = 350, uses = 1",
+    "kind = 'percent', off = 50, codes = 'X', min_total = 350, uses = 1, tickets_per_use = 'unlimited'",
     "kind = 'amount', off = 150, codes = 'X', budget = 150",
     "kind = 'percent', off = 10, codes = 'X'",
     "kind = 'percent', off = 10, min_count = 9",

@@ -77,6 +77,7 @@ function ruleRow(draft, rule, name) {
     }[kind];
     // A new discount has a default minimum number of tickets, which does not suit these kinds.
     if (!isSaved && ["first", "cheapest", "bundle"].includes(kind)) delete rule.min_count;
+    if (kind === "amount") delete rule.tickets_per_use;
     Object.assign(rule, { kind }, defaults);
     draft.redraw();
   }
@@ -90,6 +91,7 @@ function ruleRow(draft, rule, name) {
     if (!needsCode(rule)) rule.uses_per_code = "unlimited";
   }
   const uses = /^unlimited$/i.test(rule.uses_per_code) ? "" : rule.uses_per_code;
+  const hasSize = isPromo && rule.kind !== "amount";
   const row = fields.row(
     name,
     [
@@ -105,10 +107,18 @@ function ruleRow(draft, rule, name) {
         isPromo
           ? fields.count("uses_per_code", { value: uses, set: (count) => setCodes("uses_per_code", count) })
           : fields.count("min_count", { placeholder: "1" }),
+        hasSize && fields.text("tickets_per_use", { hint: t("terms.codes.size") }),
         fields.time("until"),
       ),
       fields.more(
-        ["id", "kind", "codes", "until", isPromo ? "uses_per_code" : "min_count", ...KIND_KEYS],
+        [
+          "id",
+          "kind",
+          "codes",
+          "until",
+          ...(isPromo ? ["uses_per_code", "tickets_per_use"] : ["min_count"]),
+          ...KIND_KEYS,
+        ],
         grid(
           fields.time("from"),
           isPromo && fields.count("min_count", { placeholder: "1" }),

@@ -5,12 +5,13 @@
 use std::sync::Arc;
 
 use onsale_api::operation::{Answer, Operator};
+use onsale_api::price_list::KeptCodes;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{price_list, responses};
 use onsale_domain::command::Command;
 use onsale_domain::directory::RuleSlots;
 use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::price::{Kind, List};
+use onsale_domain::price::List;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Earnings, EarningsLine, PriceList};
 use onsale_prices::Event;
@@ -51,8 +52,13 @@ impl Admin {
             notes = Box::pin(self.follow_saved_limits(event_id, &list)).await?;
             Box::pin(self.join_offers(event_id)).await?;
         }
-        let put = Command::SetPrices(Arc::new(PriceList { list, source }));
-        let applied = self.command(event_id, key, put).await?;
+        let before = self.query(event_id, |sale, _| sale.price_list()).await?;
+        let is_new =
+            |id: &str| before.iter().flat_map(|(_, it)| price_list::unlimited_codes(&it.list)).all(|it| it.0 != id);
+        let is_unsafe = self.has_safe_defaults() && price_list::unlimited_codes(&list).any(|it| is_new(it.0));
+        let choices = Vec::from_iter(is_unsafe.then_some("a single-use code for any number of tickets"));
+        let put = Box::pin(self.command(event_id, key, Command::SetPrices(Arc::new(PriceList { list, source }))));
+        let applied = self.choose_unsafely(&self.event_entry(event_id)?.organiser, &choices, put).await?;
         let mut applied = self.with_file_warnings(applied).await;
         applied.warnings.extend(notes);
         Ok(applied)
@@ -65,22 +71,24 @@ impl Admin {
         // Such an amount switches the whole list to the simple calculation, which only an event that has it may keep.
         if !list.terms.is_corrected() && list.has_off_step_amount() {
             let current = self.query(event_id, |sale, _| sale.price_list()).await?;
-            if current.is_none_or(|(_, it)| it.list.terms.is_corrected()) {
+            let limits_tickets = list.terms.rules().iter().any(|it| it.tickets_per_use.is_some());
+            if limits_tickets || current.is_none_or(|(_, it)| it.list.terms.is_corrected()) {
                 return Err(Problem::bad_request(onsale_units::message!("terms.off_step")).into());
-            }
-        }
-        let unlimited = unlimited_free_codes(list);
-        if !unlimited.is_empty() {
-            let current = self.query(event_id, |sale, _| sale.price_list()).await?;
-            let kept = current.map(|(_, it)| unlimited_free_codes(&it.list)).unwrap_or_default();
-            if let Some(rule) = unlimited.into_iter().find(|it| !kept.contains(it)) {
-                return Err(Problem::bad_request(onsale_units::message!("terms.free_code", rule)).into());
             }
         }
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(list)?;
         }
         Ok(())
+    }
+
+    pub(super) async fn kept_codes(&self, event_id: u64) -> Answer<KeptCodes> {
+        let stored = self.query(event_id, |sale, _| sale.price_list()).await?;
+        let (stored, is_safe) = (stored.map(|(_, it)| it), self.has_safe_defaults());
+        if stored.as_ref().is_none_or(|it| price_list::unlimited_codes(&it.list).next().is_none()) {
+            return Ok(KeptCodes::new(None, is_safe));
+        }
+        Ok(self.parse(event_id, move || KeptCodes::new(stored.as_deref(), is_safe)).await?)
     }
 
     /// Compiles a price list for the event's seating plan and a start time.
@@ -93,9 +101,11 @@ impl Admin {
         is_corrected: bool,
     ) -> Answer<List> {
         let map = self.read_layout(event_id).await?.map;
+        let kept_codes = self.kept_codes(event_id).await?;
         let compile = move || {
             let mut parsed = read(&source)?;
             parsed.allow_corrected(is_corrected);
+            kept_codes.apply(&mut parsed);
             price_list::for_event(&parsed, &map, starts_at_ms)
         };
         Ok(self.parse(event_id, compile).await??)
@@ -170,17 +180,6 @@ impl Admin {
         });
         Ok(view.await?)
     }
-}
-
-/// Returns the rules whose personal codes make an order of any size free.
-fn unlimited_free_codes(list: &List) -> Vec<String> {
-    let rules = list.terms.rules().iter().zip(&list.limits).filter(|(rule, limits)| {
-        let mut types = (0..=u16::MAX).zip(&list.types);
-        matches!(rule.kind, Kind::Percent { off_ppm: 1_000_000 } | Kind::Set { price: 0 })
-            && limits.audience.uses_per_code == Some(1)
-            && types.any(|(at, it)| it.most == 0 && (rule.types.is_empty() || rule.types.contains(&at)))
-    });
-    rules.map(|(_, limits)| limits.id.clone()).collect()
 }
 
 /// Refuses a price list or policy whose codes were redacted for its reader.

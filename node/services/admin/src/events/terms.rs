@@ -111,6 +111,7 @@ impl Admin {
         let map = self.seat_names(&replica).await?;
         let event = self.event_entry(event_id)?;
         Ok(Saved {
+            kept_codes: self.kept_codes(event_id).await?,
             prices: prices.map(|(_, it)| it.source.clone()).unwrap_or_default(),
             known: onsale_prices::policy::PolicyContext {
                 defaults: self.kept_defaults(&event.organiser, &policy, &options),

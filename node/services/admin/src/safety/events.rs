@@ -7,12 +7,13 @@ use onsale_api::members::MembershipTerms;
 use onsale_api::operation::Answer;
 use onsale_api::safety::{SafetyFix, UnsafeSetting};
 use onsale_api::terms::TermsDefaults;
-use onsale_api::{defaults, timestamp};
+use onsale_api::{defaults, price_list, timestamp};
 use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_domain::Sale;
 use onsale_domain::options::EventOptions;
 use onsale_domain::policy::Policy;
+use onsale_domain::price::Kind;
 use onsale_domain::rejection::Phase;
+use onsale_domain::{PriceList, Sale};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_units::{Message, message};
 use serde_json::{Value, json};
@@ -24,7 +25,7 @@ struct Facts {
     policy: Arc<Policy>,
     options: EventOptions,
     has_unfair_room: bool,
-    has_prices: bool,
+    prices: Option<Arc<PriceList>>,
     has_opened: bool,
     /// The terms of a membership plan whose cards enter beyond an event's capacity.
     uncounted_cards: Option<MembershipTerms>,
@@ -38,7 +39,7 @@ impl Facts {
             has_unfair_room: sale.room().is_some()
                 && !sale.after_sale_header().room_options.is_fair
                 && !sale.is_high_demand(),
-            has_prices: sale.price_list().is_some(),
+            prices: sale.price_list().map(|(_, it)| it),
             has_opened: sale.phase_at(now_ms) != Phase::Announced,
             uncounted_cards: sale
                 .membership_plan()
@@ -106,6 +107,9 @@ impl Admin {
             let fix = ("PUT", "/membership-plan", json!(MembershipTerms { needs_place: Some(true), ..terms }));
             add("cards_beyond_capacity", message!("unsafe.cards"), message!("unsafe.cards_fix"), fix);
         }
+        if let Some(fix) = facts.prices.as_deref().and_then(limit_personal_codes) {
+            add("unlimited_codes", message!("unsafe.codes"), message!("unsafe.codes_fix"), ("PATCH", "/terms", fix));
+        }
         let edit = |base: &str, values: Value| {
             ("PATCH", "/terms", json!({ "policy": { "base": base, "values": values }, "on_conflict": "overwrite" }))
         };
@@ -143,7 +147,7 @@ impl Admin {
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
         let sells = facts.has_opened || event.details.sale_opens_at_ms > 0;
-        if sells && !facts.has_prices && !event.test_mode && !event.organiser.is_empty() {
+        if sells && facts.prices.is_none() && !event.test_mode && !event.organiser.is_empty() {
             let (kind, risk, remedy) = ("no_prices".into(), message!("unsafe.prices"), message!("unsafe.prices_fix"));
             let subject = subject.clone();
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
@@ -191,4 +195,23 @@ fn lacks_end(event: &SaleEntry, policy: &Policy) -> bool {
     event.starts_at_ms > 0
         && (details.ends_at_ms, details.sale_closes_at_ms, details.default_duration_ms) == (0, 0, None)
         && policy.entry.rules.iter().all(|rule| rule.until_ms == 0 && rule.from_ms <= event.starts_at_ms as u64)
+}
+
+/// Returns the edit that gives each unlimited single-use code the size of a new one, if there are any.
+fn limit_personal_codes(prices: &PriceList) -> Option<Value> {
+    let (mut base, mut rules) = (String::new(), Vec::new());
+    for (id, rule, size) in price_list::unlimited_codes(&prices.list) {
+        let kind = match rule.kind {
+            Kind::Percent { .. } => "percent",
+            Kind::Amount { .. } => "amount",
+            Kind::Cheapest { .. } => "cheapest",
+            Kind::First { .. } => "first",
+            Kind::Bundle { .. } => "bundle",
+            Kind::Set { .. } => "set",
+        };
+        base += &format!("[[rule]]\nid = {}\nkind = '{kind}'\n", json!(id));
+        rules.push(json!({ "id": id, "kind": kind, "tickets_per_use": size.to_string() }));
+    }
+    (!rules.is_empty())
+        .then(|| json!({ "prices": { "base": base, "values": { "rule": rules } }, "on_conflict": "overwrite" }))
 }

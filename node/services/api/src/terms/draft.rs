@@ -30,6 +30,7 @@ const ERRORS_MAX: usize = 50;
 pub struct Saved {
     /// The price list's text, which is empty if there is none.
     pub prices: String,
+    pub kept_codes: price_list::KeptCodes,
     pub policy: Arc<Policy>,
     pub map: Arc<SeatMap>,
     pub zone: Zone,
@@ -159,11 +160,13 @@ impl Editor<'_> {
         self.draft.sets_prices = text != saved.prices;
         if !self.draft.sets_prices {
             self.draft.list = price_list::read_stored(&text).ok();
+            self.draft.list.iter_mut().for_each(|list| saved.kept_codes.apply(list));
             return Ok(());
         }
         match PriceList::read_strictly(&text, timestamp::parse) {
             Err(errors) => self.report("prices", &text, errors),
-            Ok(list) => {
+            Ok(mut list) => {
+                saved.kept_codes.apply(&mut list);
                 if let Err(problem) = price_list::for_event(&list, &saved.map, saved.starts_at_ms) {
                     self.error(&["prices", "prices"], problem.detail);
                 }

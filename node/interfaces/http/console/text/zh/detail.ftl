@@ -584,7 +584,6 @@ console-detail-terms-skip-total = 未达到最低订单金额
 console-detail-terms-skip-types = 所需票种的数量不足
 console-detail-terms-locked_out = 这些时间与活动日期不符，已售门票将无法入场。请修改 `from` 和 `until`，或先更改活动的开始时间，入场规则会随之调整
 console-detail-terms-off_step = 最低票价和各项优惠的金额必须是最小金额单位的整数倍。请将其取整，或改用更小的单位
-console-detail-terms-free_code = 优惠 { $rule } 的一个个人优惠码可使任意张数的订单免费。请将该优惠限定于设有每单上限（`most`）的票种，或改为减免固定金额
 console-detail-terms-unpriced_sale = 该活动尚未设置票价，请先设置。如果由合作方自行定价，请使用 `onsale ctl events open --without-prices`，或添加 `?without_prices=true`
 console-detail-terms-step = { $price } 不是最小金额单位 { $step } 的整数倍
 console-detail-terms-tiers = 两个退款梯度的截止时间相同
@@ -664,6 +663,8 @@ console-detail-unsafe-entry = 有入场规则会拒绝有效门票（例如第�
 console-detail-unsafe-entry_fix = 请在“产品”或“价格与规则 › 入场”中，让每张通票在其所有日期都能入场，并为每个附加项目设置专用入口。
 console-detail-unsafe-prices = 售票已开始或已排期，但尚未设置票价，合作方出票时 Onsale 不会记录任何款项。
 console-detail-unsafe-prices_fix = 请在“价格与规则”中设置票价，除非由合作方自行定价。
+console-detail-unsafe-codes = 一次性优惠码可为任意张数的订单提供优惠。
+console-detail-unsafe-codes_fix = 让每个此类优惠码只适用于一张门票，或其优惠所需的最少张数。
 console-detail-unsafe-v2_key = 微信支付账户未设置 APIv2 密钥，在商户平台退款的门票到次日之前仍可入场。
 console-detail-unsafe-v2_key_fix = 请在收款账户中填写该密钥，或在配置文件中设置 `api_v2_key`。
 console-detail-unsafe-rate = 合作方没有调用频率限制，一个合作方就能使节点过载，影响所有人。

@@ -34,11 +34,12 @@ impl Admin {
         let (before, map) = (Arc::clone(&prepared.before), std::mem::take(&mut prepared.merged.seat_map));
         let (stored, stored_policy) = (prices.clone(), Arc::clone(&policy));
         let start_ms = self.event_entry(event_id)?.starts_at_ms;
+        let kept_codes = self.kept_codes(event_id).await?;
         let compile = move || {
             let renames = Renames::new(&before, &map, &revision.hints.renames);
             let policy = admit_new_sections(&stored_policy.source, &before, &map);
             let policy = renames.apply(revision.policy.as_deref(), &policy);
-            let list = compile_prices(&revision, stored.as_deref(), &renames, &map, start_ms);
+            let list = compile_prices(&revision, (stored.as_deref(), &kept_codes), &renames, &map, start_ms);
             (policy, list, renames.keeps_sections, map)
         };
         let (source, list, keeps_sections, map) = self.parse(event_id, compile).await?;
@@ -104,7 +105,7 @@ impl Renames {
 /// Returns the event's price list, if it has one, and the categories that lack a price.
 fn compile_prices(
     revision: &Revision,
-    stored: Option<&PriceList>,
+    (stored, kept_codes): (Option<&PriceList>, &price_list::KeptCodes),
     renames: &Renames,
     map: &SeatMap,
     start_ms: i64,
@@ -133,6 +134,7 @@ fn compile_prices(
     }
     let mut parsed = read(&source, is_edited)?;
     parsed.allow_corrected(is_corrected);
+    kept_codes.apply(&mut parsed);
     let list = price_list::for_event(&parsed, map, start_ms)?;
     Ok((Some(PriceList { list, source }), unpriced))
 }
