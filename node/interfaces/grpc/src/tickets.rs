@@ -45,6 +45,7 @@ struct OrderTickets {
     priced: Option<PriceWithList>,
     secret: [u8; 32],
     is_rotating_only: bool,
+    hides_given_codes: bool,
 }
 
 /// A ticket whose `message` has only its trip and times so far.
@@ -93,6 +94,7 @@ impl OrderTickets {
             priced: sale.price_of_order(id),
             secret,
             is_rotating_only: sale.is_rotating_only(id),
+            hides_given_codes: sale.options().hides_given_codes,
         })
     }
 }
@@ -158,10 +160,11 @@ impl Tickets {
         self.add_seat_names(&layout, &mut drafts)?;
         let key = EventKey::new(message.event_id, order.secret);
         let render = (!order.is_rotating_only).then_some(message.draw);
-        let priced = order.priced;
+        let (priced, hides_gifts) = (order.priced, order.hides_given_codes && message.places.is_empty());
         let complete = move |draft: Draft| {
             let holder = holders.remove(&draft.ticket.number).unwrap_or_default();
-            ticket_message(draft, holder, priced.as_ref(), &key, render)
+            let ticket = ticket_message(draft, holder, priced.as_ref(), &key, render);
+            if ticket.is_given && hides_gifts { for_giver(ticket) } else { ticket }
         };
         let tickets = if message.draw || drafts.len() > SIGNED_IN_PLACE_MAX {
             run_blocking(move || Ok(drafts.into_iter().map(complete).collect())).await?
@@ -224,6 +227,15 @@ async fn run_blocking<T: Send + 'static>(
 ) -> Result<T, Status> {
     let result = tokio::task::spawn_blocking(work).await;
     result.map_err(|error| status::internal(&error.to_string()))?
+}
+
+/// Removes all that admits. A shop shows the whole order to its buyer, who has given this ticket away.
+fn for_giver(mut ticket: Ticket) -> Ticket {
+    let Ticket { code, drawn, typed_number, season_code, gift_card_code, medium, .. } = &mut ticket;
+    for secret in [code, drawn, typed_number, season_code, gift_card_code, medium] {
+        secret.clear();
+    }
+    Ticket { rotating: None, ..ticket }
 }
 
 /// Completes a draft. `render` says whether to draw the static code as SVG, and is `None` if the ticket has none.

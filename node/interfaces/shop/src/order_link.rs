@@ -222,11 +222,7 @@ impl Order {
         let details = details?;
         let contact = details.contact.clone().unwrap_or_default();
         let (link, is_owner) = presented.authorise(cx, &contact, details.email_changes)?;
-        let mut tickets = tickets?;
-        for gift in tickets.iter_mut().filter(|ticket| ticket.is_given) {
-            (gift.code, gift.rotating) = (String::new(), None);
-            gift.typed_number.clear();
-        }
+        let tickets = tickets?;
         Ok(Order { link, order: details.order.clone().unwrap_or_default(), details, contact, tickets, is_owner })
     }
 
@@ -279,11 +275,19 @@ pub async fn tickets(
     order_id: Bytes,
     places: Vec<u32>,
 ) -> Result<Vec<api::Ticket>, Error> {
+    let is_whole_order = places.is_empty();
     let request = api::GetTicketsRequest { event_id, order_id, places, draw: false };
-    match cx.call(request).await {
-        Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => Ok(Vec::new()),
-        response => Ok(response?.tickets),
+    let mut tickets = match cx.call(request).await {
+        Err(refusal) if refusal.is("ORDER_CANCELLED") || refusal.is("UNKNOWN_TICKET") => Vec::new(),
+        response => response?.tickets,
+    };
+    // An event with `giver_sees_codes` returns these for other partners' sake.
+    for gift in tickets.iter_mut().filter(|ticket| is_whole_order && ticket.is_given) {
+        (gift.code, gift.rotating) = (String::new(), None);
+        gift.typed_number.clear();
+        gift.season_code.clear();
     }
+    Ok(tickets)
 }
 
 pub(crate) fn last_segment(url: &str) -> &str {

@@ -42,7 +42,8 @@ fn emails_follow_a_gift_a_resale_an_exchange_and_a_move() {
         ..Default::default()
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
-    let tickets = sale.block_on(sale.shop.tickets(&order_id));
+    let request = pb::GetTicketsRequest { event_id, order_id: order_id.clone(), places: vec![1, 2, 3, 4], draw: false };
+    let tickets = rpc!(sale, Tickets.get_tickets, request).unwrap().tickets;
     // Returns whether an email has the code of the ticket given to Eve, and of one that Ada keeps.
     let has_codes = |text: &str| [0, 3].map(|index| text.contains(&tickets[index].code));
     assert_eq!(has_codes(&wait_for_email("ada", "Ticket transferred")), [false, false]);

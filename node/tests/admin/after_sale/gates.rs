@@ -88,7 +88,11 @@ fn gate_and_box_office_work_offline() {
         ..Default::default()
     };
     rpc!(sale, AfterSale.give_ticket, gift).unwrap();
-    let received = sale.block_on(sale.shop.tickets(&given.order_id));
+    let for_giver = sale.block_on(sale.shop.tickets(&given.order_id)).remove(0);
+    assert_eq!((&*for_giver.code, &*for_giver.typed_number, for_giver.rotating), ("", "", None));
+    let order_id = given.order_id.clone();
+    let request = pb::GetTicketsRequest { event_id: sale.event, order_id, places: vec![1], draw: false };
+    let received = rpc!(sale, Tickets.get_tickets, request).unwrap().tickets;
     let (old_number, new_number) = (&given.tickets[0].typed_number, &received[0].typed_number);
     assert_eq!(sale.redeem("number", old_number), "revoked");
     sale.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");

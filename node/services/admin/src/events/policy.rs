@@ -150,6 +150,9 @@ impl Admin {
         let parse = move || onsale_prices::policy::read(&source, &names, &starts, timestamp::parse);
         let parsed = self.parse(event_id, parse).await?;
         let (mut policy, options, warnings) = parsed.map_err(|errors| Problem::bad_request(errors.join("; ")))?;
+        if options.opening_needs_prices || options.hides_given_codes {
+            self.require_level(onsale_cluster::level::SAFE_DEFAULTS)?;
+        }
         check_scopes(&self.parts.settings.destinations, &before.destinations, &policy.destinations)?;
         // A policy that already has such an account can still be edited.
         let qr_iban = crate::money::bank_transfers::qr_iban_problem(&policy);

@@ -10,7 +10,7 @@ use onsale_api::terms::TermsDefaults;
 use onsale_api::{defaults, price_list, timestamp};
 use onsale_cluster::map::{SaleEntry, SaleState};
 use onsale_domain::options::EventOptions;
-use onsale_domain::policy::Policy;
+use onsale_domain::policy::{Policy, TransferPolicy};
 use onsale_domain::price::Kind;
 use onsale_domain::rejection::Phase;
 use onsale_domain::{PriceList, Sale};
@@ -56,6 +56,7 @@ enum Term {
     NoReservations,
     NoEmail,
     ReturnableGroups,
+    GiverSeesCodes,
 }
 
 impl Admin {
@@ -138,7 +139,11 @@ impl Admin {
                     let fix = edit("", json!({ "groups": { "returnable": false } }));
                     add("returnable_groups", message!("unsafe.groups"), message!("unsafe.groups_fix"), fix);
                 }
-                Term::LateRefunds | Term::NoReservations => {}
+                Term::GiverSeesCodes if facts.policy.transfer > TransferPolicy::None => {
+                    let fix = edit("", json!({ "giver_sees_codes": false }));
+                    add("giver_sees_codes", message!("unsafe.gifts"), message!("unsafe.gifts_fix"), fix);
+                }
+                Term::LateRefunds | Term::NoReservations | Term::GiverSeesCodes => {}
             }
         }
         if !onsale_prices::policy::entry_faults(&facts.policy).is_empty() {
@@ -173,6 +178,7 @@ impl Admin {
             Term::LateRefunds => "refunds after the start",
             Term::NoReservations => "the waiting list only notifies",
             Term::NoEmail => "no email to buyers",
+            Term::GiverSeesCodes => "the giver of a ticket sees its codes",
             Term::ReturnableGroups => "group tickets can be returned",
         }))
     }
@@ -183,6 +189,7 @@ impl Admin {
             (Term::LateRefunds, onsale_prices::policy::refunds_until_end(policy)),
             (Term::ReturnableGroups, onsale_prices::policy::returnable_group_types(policy).next().is_some()),
             (Term::NoReservations, options.waitlist_reserve_ms.is_none()),
+            (Term::GiverSeesCodes, self.has_safe_defaults() && !options.hides_given_codes),
             (Term::NoEmail, email.is_some_and(|it| policy.is_silent || it.is_missing_from(policy))),
         ];
         Vec::from_iter(terms.into_iter().filter_map(|(term, applies)| applies.then_some(term)))
