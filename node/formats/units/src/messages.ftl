@@ -747,6 +747,7 @@ console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a 
 console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
 console-detail-unsafe-prices = the sale is open or scheduled without prices, so partners issue tickets for which Onsale records no money
 console-detail-unsafe-prices_fix = set the prices under Prices and rules, unless partners set their own
+console-detail-unsafe-opening = the sale is scheduled, but stays closed until it has prices
 console-detail-unsafe-codes = a single-use promo code discounts an order of any size
 console-detail-unsafe-codes_fix = let each such code cover one ticket, or the smallest group that its discount needs
 console-detail-unsafe-gifts = a partner that reads a whole order gets the codes of the tickets that were given away, and may show them to the giver

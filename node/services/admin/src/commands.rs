@@ -182,8 +182,7 @@ impl Admin {
         let mut choices = Vec::new();
         let entry = self.event_entry(event_id)?;
         if !entry.test_mode
-            && !entry.organiser.is_empty()
-            && self.providers().has_any_public_shop()
+            && self.opening_needs_prices(&entry.organiser)
             && self.query(event_id, |sale, _| sale.price_list().is_none()).await?
         {
             if !without_prices {

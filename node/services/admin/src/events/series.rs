@@ -299,6 +299,9 @@ fn transition(sale: &Sale, now_ms: u64, state: SeriesState) -> Result<Option<Com
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
         (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => Err(onsale_units::message!("setup.window")),
         (SeriesState::Open, Phase::Announced) if sale.room().is_some() => Err(onsale_units::message!("setup.queue")),
+        (SeriesState::Open, Phase::Announced) if sale.awaits_prices() => {
+            Err(onsale_units::message!("terms.unpriced_sale"))
+        }
         (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
         _ => Ok(None),
     }

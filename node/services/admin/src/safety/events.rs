@@ -27,6 +27,7 @@ struct Facts {
     has_unfair_room: bool,
     prices: Option<Arc<PriceList>>,
     has_opened: bool,
+    has_room: bool,
     /// The terms of a membership plan whose cards enter beyond an event's capacity.
     uncounted_cards: Option<MembershipTerms>,
 }
@@ -40,6 +41,7 @@ impl Facts {
                 && !sale.after_sale_header().room_options.is_fair
                 && !sale.is_high_demand(),
             prices: sale.price_list().map(|(_, it)| it),
+            has_room: sale.room().is_some(),
             has_opened: sale.phase_at(now_ms) != Phase::Announced,
             uncounted_cards: sale
                 .membership_plan()
@@ -57,6 +59,7 @@ enum Term {
     NoEmail,
     ReturnableGroups,
     GiverSeesCodes,
+    OpensWithoutPrices,
 }
 
 impl Admin {
@@ -143,7 +146,8 @@ impl Admin {
                     let fix = edit("", json!({ "giver_sees_codes": false }));
                     add("giver_sees_codes", message!("unsafe.gifts"), message!("unsafe.gifts_fix"), fix);
                 }
-                Term::LateRefunds | Term::NoReservations | Term::GiverSeesCodes => {}
+                // `no_prices` lists it once it matters.
+                Term::LateRefunds | Term::NoReservations | Term::GiverSeesCodes | Term::OpensWithoutPrices => {}
             }
         }
         if !onsale_prices::policy::entry_faults(&facts.policy).is_empty() {
@@ -151,10 +155,11 @@ impl Admin {
             let subject = subject.clone();
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
-        let sells = facts.has_opened || event.details.sale_opens_at_ms > 0;
+        let sells = facts.has_opened || facts.has_room || event.details.sale_opens_at_ms > 0;
         if sells && facts.prices.is_none() && !event.test_mode && !event.organiser.is_empty() {
-            let (kind, risk, remedy) = ("no_prices".into(), message!("unsafe.prices"), message!("unsafe.prices_fix"));
-            let subject = subject.clone();
+            let waits = facts.options.opening_needs_prices && !facts.has_opened;
+            let risk = if waits { message!("unsafe.opening") } else { message!("unsafe.prices") };
+            let (kind, remedy, subject) = ("no_prices".into(), message!("unsafe.prices_fix"), subject.clone());
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
         // Only its author knows what an empty condition should allow, so no request fixes it.
@@ -178,6 +183,7 @@ impl Admin {
             Term::LateRefunds => "refunds after the start",
             Term::NoReservations => "the waiting list only notifies",
             Term::NoEmail => "no email to buyers",
+            Term::OpensWithoutPrices => "a sale without prices",
             Term::GiverSeesCodes => "the giver of a ticket sees its codes",
             Term::ReturnableGroups => "group tickets can be returned",
         }))
@@ -190,6 +196,7 @@ impl Admin {
             (Term::ReturnableGroups, onsale_prices::policy::returnable_group_types(policy).next().is_some()),
             (Term::NoReservations, options.waitlist_reserve_ms.is_none()),
             (Term::GiverSeesCodes, self.has_safe_defaults() && !options.hides_given_codes),
+            (Term::OpensWithoutPrices, self.opening_needs_prices(organiser) && !options.opening_needs_prices),
             (Term::NoEmail, email.is_some_and(|it| policy.is_silent || it.is_missing_from(policy))),
         ];
         Vec::from_iter(terms.into_iter().filter_map(|(term, applies)| applies.then_some(term)))

@@ -663,6 +663,7 @@ console-detail-unsafe-entry = 有入场规则会拒绝有效门票（例如第�
 console-detail-unsafe-entry_fix = 请在“产品”或“价格与规则 › 入场”中，让每张通票在其所有日期都能入场，并为每个附加项目设置专用入口。
 console-detail-unsafe-prices = 售票已开始或已排期，但尚未设置票价，合作方出票时 Onsale 不会记录任何款项。
 console-detail-unsafe-prices_fix = 请在“价格与规则”中设置票价，除非由合作方自行定价。
+console-detail-unsafe-opening = 售票已排期，但在设置票价之前不会开始。
 console-detail-unsafe-codes = 一次性优惠码可为任意张数的订单提供优惠。
 console-detail-unsafe-codes_fix = 让每个此类优惠码只适用于一张门票，或其优惠所需的最少张数。
 console-detail-unsafe-gifts = 合作方读取整个订单时会获得已转赠门票的二维码，并可能将其展示给转赠人。
