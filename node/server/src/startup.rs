@@ -520,12 +520,12 @@ async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, adm
     let forward = HttpForwarder::new(net);
     if !config.cluster.join.is_empty() {
         joining::join(&config, config.cluster.join_address(), &forward, &cluster).await?;
-        return require_safe_addresses(&config, &cluster).await;
+        return require_safe_settings(&config, &cluster).await;
     }
     if config.cluster.founders.len() > 1 {
         joining::found_or_join(&config, &forward, &cluster).await?;
     }
-    require_safe_addresses(&config, &cluster).await?;
+    require_safe_settings(&config, &cluster).await?;
     let founders = founders(&config);
     let is_first = founders.iter().map(|founder| founder.id).min() == Some(config.node.id);
     if is_first && config.http.operator_key.is_empty() {
@@ -534,10 +534,11 @@ async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, adm
     Ok(())
 }
 
-/// Stops a node that would serve the network without TLS, or the shop on the console's host. Only the cluster map knows
-/// whether the installation could do so before an upgrade, so this waits for it.
-async fn require_safe_addresses(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
-    if !config.lacks_tls() && !config.has_shared_host() {
+/// Stops a node that would serve the network without TLS, serve the shop on the console's host, or miss WeChat Pay's
+/// refunds. Only the cluster map knows whether the installation could do so before an upgrade, so this waits for it.
+async fn require_safe_settings(config: &Config, cluster: &Cluster) -> anyhow::Result<()> {
+    let keyless = config.payment.providers.iter().find(|it| it.misses_refund_notices() && it.is_public());
+    if !config.lacks_tls() && !config.has_shared_host() && keyless.is_none() {
         return Ok(());
     }
     while !cluster.ready() {
@@ -547,6 +548,13 @@ async fn require_safe_addresses(config: &Config, cluster: &Cluster) -> anyhow::R
         bail!(
             "shop.public_url: has the same host as http.public_url, so browsers would send the console's cookie to the \
              shop. Give each a host name of its own"
+        );
+    }
+    if let Some(provider) = keyless.filter(|_| !cluster.map().keeps(KeptDefault::NoRefundNotices)) {
+        bail!(
+            "payment.providers: the account {} needs api_v2_key, or tickets that are refunded on the merchant platform \
+             would admit until the next day. Set that key on WeChat Pay's merchant platform, and enter it",
+            provider.name
         );
     }
     if config.lacks_tls() && !cluster.map().keeps(KeptDefault::Plaintext) {

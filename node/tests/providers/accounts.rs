@@ -98,7 +98,7 @@ fn accounts_of_every_kind_sell_after_a_restart_and_keep_their_secrets() {
 }
 
 #[test]
-fn wechat_pay_without_its_v2_key_is_listed_and_refused_for_a_public_shop() {
+fn wechat_pay_without_its_v2_key_is_listed_and_refused_beyond_loopback() {
     let (site, opera, club) = Site::start(1, LOOPBACK);
     let env = TestEnv::new("wechatpay");
     let mut keyless = form(&env);
@@ -108,6 +108,9 @@ fn wechat_pay_without_its_v2_key_is_listed_and_refused_for_a_public_shop() {
     assert_eq!([is_listed(&opera.key), is_listed(&club.key)], [true, false]);
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     assert!(!is_listed(&opera.key));
+    let mut remote = keyless.clone();
+    remote["public_url"] = json!("https://pay.example");
+    site.fails(&opera.key, "PUT /v1/payment-accounts/second", remote, "api_v2_key: is required");
 
     let public = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
     keyless["organiser"] = json!("Opera");

@@ -146,10 +146,12 @@ async fn validate(
     let account = form.into_stored(admin, name, caller, &master)?;
     let provider = admin.providers().open_stored(&account, &master);
     let provider = provider.map_err(Problem::bad_request)?;
-    if provider.live_account().is_some_and(|it| it.misses_refund_notices())
-        && admin.providers().has_any_public_shop()
-        && !admin.map().payment_accounts.contains_key(&account.name)
-    {
+    let has_public_shop = admin.providers().has_any_public_shop();
+    let lacks_key = |provider: &onsale_engine::providers::Provider| {
+        provider.live_account().is_some_and(|it| it.misses_refund_notices() && (has_public_shop || it.is_public()))
+    };
+    // An account that has never had the key can still be edited.
+    if lacks_key(&provider) && !admin.providers().get(&account.name).is_some_and(|it| lacks_key(&it)) {
         return Err(Problem::bad_request(onsale_units::message!("accounts.v2_key").prefixed("api_v2_key")));
     }
     Ok(account)

@@ -71,6 +71,16 @@ pub struct StoredParts {
 }
 
 impl ProviderConfig {
+    /// Returns whether a refund at the provider goes unnoticed until the next comparison.
+    pub fn misses_refund_notices(&self) -> bool {
+        matches!(self.account, Some(onsale_payments::account::AccountConfig::Wechatpay { api_v2_key: None, .. }))
+    }
+
+    /// Returns whether a provider could send its webhooks here, as it cannot in a trial on loopback.
+    pub fn is_public(&self) -> bool {
+        crate::shops::is_public(&self.page)
+    }
+
     pub(super) fn open_account(&self, context: AccountContext) -> Result<Arc<dyn Account>, Message> {
         let account = self.account.as_ref().ok_or("a sandbox has no account")?;
         let Some(stored) = &self.stored else {

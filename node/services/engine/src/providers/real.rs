@@ -56,7 +56,12 @@ impl Eq for LiveAccount {}
 impl LiveAccount {
     /// Returns whether a refund at the provider goes unnoticed until the next comparison.
     pub fn misses_refund_notices(&self) -> bool {
-        matches!(self.settings, AccountConfig::Wechatpay { api_v2_key: None, .. })
+        self.config.misses_refund_notices()
+    }
+
+    /// See [`ProviderConfig::is_public`].
+    pub fn is_public(&self) -> bool {
+        self.config.is_public()
     }
 
     /// Returns `None` for a sandbox.
