@@ -16,12 +16,17 @@ struct Service {
 
 impl Service {
     fn start(http_host: &str) -> Service {
+        Service::start_with(http_host, "")
+    }
+
+    /// `tables` are added to its configuration.
+    fn start_with(http_host: &str, tables: &str) -> Service {
         let directory = tempfile::tempdir().unwrap();
         let listeners = [(); 3].map(|()| std::net::TcpListener::bind("127.0.0.1:0").unwrap());
         let [peer, partner, http] = listeners.map(|it| it.local_addr().unwrap().port());
         let config = format!(
             "shop.enabled = false\n[node]\npeer_address = '127.0.0.1:{peer}'\npartner_address = '127.0.0.1:{partner}'\n\
-             http_address = '{http_host}:{http}'"
+             http_address = '{http_host}:{http}'\n{tables}"
         );
         fs::write(directory.path().join("node.toml"), config).unwrap();
         stdout_of(Command::new(ONSALE).args(["new-cluster", "data"]).current_dir(&directory)).unwrap();
@@ -63,4 +68,26 @@ fn node_refuses_to_serve_the_network_without_tls() {
     let status = until("the node stops", || node.process.try_wait().unwrap());
     assert!(!status.success() && node.log().contains("tls.directory: is required"), "{}", node.log());
     assert!(!node.directory.path().join("data/first-key").exists());
+}
+
+#[test]
+fn new_node_refuses_wechat_pay_without_its_v2_key() {
+    use crate::providers::keys::{MERCHANT, PROVIDER};
+
+    let keys = tempfile::tempdir().unwrap();
+    let [private, public] = ["merchant.pem", "wechatpay.pem"].map(|name| keys.path().join(name));
+    fs::write(&private, MERCHANT.private_pem()).unwrap();
+    fs::write(&public, PROVIDER.public_pem()).unwrap();
+    let account = format!(
+        "[[payment.providers]]\nname = 'wechat'\npage = 'https://pay.example'\nsecret = 'sixteen characters'\n\
+         [payment.providers.account]\nkind = 'wechatpay'\napi = 'http://127.0.0.1:1'\nmerchant_id = '1900001'\n\
+         app_id = 'wx01'\nserial = '0A1B'\napi_v3_key = '{}'\nprivate_key = '{}'\n\
+         wechatpay_keys = {{ PUB_KEY_ID_1 = '{}' }}",
+        "0".repeat(32),
+        private.display(),
+        public.display()
+    );
+    let mut node = Service::start_with("127.0.0.1", &account);
+    let status = until("the node stops", || node.process.try_wait().unwrap());
+    assert!(!status.success() && node.log().contains("wechat needs api_v2_key"), "{}", node.log());
 }

@@ -104,6 +104,17 @@ pub fn check(actors: &BTreeMap<SaleId, Sale>, has_lost_data: bool) -> Option<Str
     }
     let page = LIST.run(organiser);
     for card in &page.cards {
+        let has_debt = card.is_disputed() || card.entries.iter().any(|(_, it)| it.written_off > 0);
+        let has_suspended = card.entries.iter().any(|(_, it)| it.is_suspended);
+        let is_spent = card.entries.iter().any(|(_, it)| it.kind == EntryKind::Payment && it.net() < 0);
+        let is_right = if has_suspended {
+            has_debt && !card.is_honoured
+        } else {
+            card.is_honoured || !(is_spent && card.is_disputed())
+        };
+        if !is_right && !has_lost_data {
+            return Some(format!("the wrong tickets are suspended: {card:?}"));
+        }
         let holds = actors.iter().flat_map(|(id, sale)| sale.holds().map(|it| card.reserved_for(*id, Some(it.id))));
         let is_refunding = card.entries.iter().any(|(_, it)| it.kind == EntryKind::Sale);
         if !is_refunding && holds.sum::<i64>() != card.reserved() {

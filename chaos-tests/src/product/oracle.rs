@@ -96,6 +96,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     violations.extend(check_limits(actors));
     violations.extend(super::gift_cards::check(actors, has_lost_data));
     violations.extend(super::bank::check(actors));
+    violations.extend(super::bank::check_suspensions(actors));
     violations.extend(onsale_domain::shared_codes::check(&actors.iter().map(|(id, sale)| (*id, sale)).collect()));
     violations.extend(check_series(actors));
     violations

@@ -191,8 +191,11 @@ fn unsafe_choices_are_audited_and_listed_with_their_fixes() {
     put("/prices", PRICES);
     put("/sellers", r#"{"invited_only": false}"#);
     put("/listing", r#"{"city": "Bonn", "draft": true, "draft_access": "any_link"}"#);
-    put("/policy", "# Ours\nwaiting_list = { notify_only = true }\n[returns]\nuntil = 'end'\nbooking_fees_too = false");
-    let kinds = ["all_partners", "open_draft", "late_refunds", "waiting_list_only_notifies"];
+    put(
+        "/policy",
+        "# Ours\ngiver_sees_codes = true\nwaiting_list = { notify_only = true }\n[returns]\nuntil = 'end'\nbooking_fees_too = false",
+    );
+    let kinds = ["all_partners", "open_draft", "late_refunds", "waiting_list_only_notifies", "giver_sees_codes"];
     assert_eq!(unsafe_kinds(&node, event), kinds);
     until("the audit log names the choices", || {
         let log = node.get("/v1/audit").to_string();
@@ -239,14 +242,18 @@ fn real_sale_opens_without_prices_only_on_request() {
 }
 
 #[test]
-fn personal_code_for_free_tickets_needs_their_number() {
+fn unlimited_personal_code_is_listed_with_its_fix() {
     let node = TestNode::start();
-    let path = format!("/v1/events/{}/prices", create(&node, now_ms() + HOUR_MS));
-    let list = |most: &str| {
-        let rule = "rule = { id = 'guests', kind = 'percent', off = 100, uses_per_code = 1 }";
-        PRICES.replace(r#""adult""#, &format!("'adult'{most}")) + rule
-    };
-    let refused = node.call("PUT", &path, &list(""));
-    assert!(refused.status == 400 && refused.text().contains("any size"), "{}", refused.text());
-    node.put(&path, &list(", most = 2"));
+    let event = create(&node, now_ms() + HOUR_MS);
+    let path = format!("/v1/events/{event}/prices");
+    let rules = "[[rule]]\nid = 'all'\nkind = 'percent'\noff = 5\n\
+        [[rule]]\nid = 'guests'\nkind = 'percent'\noff = 50\nuses_per_code = 1\n";
+    node.put(&path, &format!("{PRICES}{rules}"));
+    assert_eq!(unsafe_kinds(&node, event), [""; 0]);
+    node.put(&path, &format!("{PRICES}{rules}tickets_per_use = 'unlimited'"));
+    assert_eq!(unsafe_kinds(&node, event), ["unlimited_codes"]);
+    stdout_of(&mut ctl(&node, &format!("safety fix unlimited_codes --event {event}"))).unwrap();
+    assert_eq!(unsafe_kinds(&node, event), [""; 0]);
+    let source = node.get(&path)["file"].to_string();
+    assert!(source.contains("'all'") && source.contains("off = 50"), "{source}");
 }

@@ -104,13 +104,12 @@ fn wechat_pay_without_its_v2_key_is_listed_and_refused_beyond_loopback() {
     let mut keyless = form(&env);
     keyless["settings"]["api_v2_key"] = json!("");
     let is_listed = |key| site.ok(key, "GET /v1/unsafe-settings", Null).to_string().contains("no_refund_notices");
+    site.fails(&opera.key, SAVE_ACCOUNT, keyless.clone(), "api_v2_key: is required");
+    keyless["public_url"] = json!("http://127.0.0.1:1");
     site.ok(&opera.key, SAVE_ACCOUNT, keyless.clone());
     assert_eq!([is_listed(&opera.key), is_listed(&club.key)], [true, false]);
     site.ok(&opera.key, SAVE_ACCOUNT, form(&env));
     assert!(!is_listed(&opera.key));
-    let mut remote = keyless.clone();
-    remote["public_url"] = json!("https://pay.example");
-    site.fails(&opera.key, "PUT /v1/payment-accounts/second", remote, "api_v2_key: is required");
 
     let public = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
     keyless["organiser"] = json!("Opera");

@@ -106,3 +106,17 @@ fn type_or_batch_that_has_ended_by_the_system_clock_is_not_sold() {
         assert_eq!([until_ms - 1, until_ms].map(|it| shop.sale.rejection_at(&request, it)), [None, Some(expected)]);
     }
 }
+
+#[test]
+fn discount_ends_by_the_system_clock_while_time_is_provisional() {
+    let prices = "currency = 'EUR'\ntype.id = 'adult'\nprices = { A = 100, B = 100, C = 100 }
+        rule = { id = 'early', kind = 'percent', off = 20, until = 2026-07-20T00:00:00Z }";
+    let mut shop = Shop::at_level(crate::policy::shop::NEWEST_LEVEL, prices, "");
+    // The discount has 13 days left. The last offset is that of a corrected clock.
+    for (offset_days, total) in [(1, 16_000), (30, 20_000), (0, 16_000)] {
+        shop.run(SetClockOffset { last_ms: shop.now_ms, offset_ms: offset_days * DAY_MS });
+        let order = shop.buy(2, "");
+        assert_eq!(shop.sale.price_of_order(order).unwrap().price.total, total);
+        assert_eq!(shop.refund(order, &[0]), Ok(total / 2));
+    }
+}

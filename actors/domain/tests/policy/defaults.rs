@@ -146,3 +146,40 @@ fn group_tickets_cannot_be_returned_unless_that_is_chosen() {
         assert_eq!(shop.refund(order, &[]).is_ok(), is_refunded, "{rest}");
     }
 }
+
+#[test]
+fn scheduled_sale_waits_for_its_prices_unless_partners_set_them() {
+    use onsale_domain::command::Command;
+    use onsale_domain::rejection::Phase;
+    use onsale_domain::venue::{SectionPlan, Venue};
+
+    for (text, phase) in [("transfer = 'gift'", Phase::Announced), ("open_without_prices = true", Phase::Open)] {
+        let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
+        let mut shop = Shop::new("");
+        shop.sale = onsale_domain::Sale::new(&venue, Default::default(), 1, super::shop::NEWEST_LEVEL).unwrap();
+        let mut phase_after = |after_ms: u64, command: Command<'static>| {
+            shop.now_ms = START_MS - DAY_MS + after_ms;
+            shop.run(command);
+            shop.sale.phase()
+        };
+        let (policy, options) = parse(text, safe()).unwrap();
+        phase_after(1, Service::for_policy(Arc::new(policy), options).into());
+        let schedule =
+            onsale_domain::schedule::Schedule { sale_opens_at_ms: Some(START_MS - DAY_MS + 10), ..Default::default() };
+        assert_eq!(phase_after(2, Service::SetSchedule { schedule }.into()), Phase::Announced);
+        assert_eq!(phase_after(20, Command::ExpireHolds), phase);
+        let prices = onsale_domain::PriceList { list: onsale_domain::price::List::plain(&[10]), source: String::new() };
+        assert_eq!(phase_after(30, Command::SetPrices(Arc::new(prices))), Phase::Open);
+    }
+}
+
+#[test]
+fn earlier_event_keeps_its_openings_and_the_codes_of_its_gifts() {
+    let read = |text, defaults| {
+        let (_, options) = parse(text, defaults).unwrap();
+        [options.opening_needs_prices, options.hides_given_codes]
+    };
+    let earlier = || safe().kept_by(&Policy::default(), &EventOptions::default());
+    assert_eq!([read("transfer = 'gift'", safe()), read("transfer = 'gift'", earlier())], [[true; 2], [false; 2]]);
+    assert_eq!(read("open_without_prices = false\ngiver_sees_codes = false", earlier()), [true; 2]);
+}

@@ -164,7 +164,7 @@ fn split_orders_are_one_use_until_the_last_ticket_is_returned() {
     for limit in ["uses", "uses_per_buyer", "uses_per_code"] {
         for split in [exchange_by_seats, exchange_by_hold, resell_to_self] {
             for (uses, next_price) in [(1, 10_000), (2, 5_000)] {
-                let rule = format!("{HALF_OFF}, {limit} = {uses}");
+                let rule = format!("{HALF_OFF}, {limit} = {uses}, tickets_per_use = 'unlimited'");
                 let mut shop = open(NEWEST_LEVEL, &rule, "transfer = 'free'");
                 let old = shop.buy(2, "X");
                 let new = split(&mut shop, old, 0, 0).unwrap();

@@ -85,6 +85,42 @@ fn hold_reserves_its_code_until_it_ends() {
 }
 
 #[test]
+fn single_use_code_covers_one_ticket_or_group_unless_it_says_otherwise() {
+    // Six tickets cost 600 without a code.
+    for (rule, total) in [
+        ("kind = 'percent', off = 50, uses_per_code = 1", 550),
+        ("kind = 'percent', off = 50, uses = 1", 550),
+        ("kind = 'percent', off = 50, uses_per_code = 1, min_count = 3", 450),
+        ("kind = 'percent', off = 50, uses_per_code = 1, min_total = 500", 550),
+        ("kind = 'percent', off = 50, uses_per_code = 1, tickets_per_use = 2", 500),
+        ("kind = 'percent', off = 50, uses_per_code = 1, tickets_per_use = 'unlimited'", 300),
+        ("kind = 'percent', off = 50, uses_per_code = 2", 300),
+        ("kind = 'set', price = 0, uses_per_code = 1", 500),
+        ("kind = 'first', until_sold = 9, price = 10, uses_per_code = 1", 510),
+        ("kind = 'cheapest', group = 2, uses_per_code = 1", 500),
+        ("kind = 'bundle', of = { adult = 2 }, price = 120, uses_per_code = 1", 520),
+    ] {
+        let prices = format!(
+            "currency = 'EUR'\ntype.id = 'adult'\nprices = {{ A = 100, B = 100, C = 100 }}
+            rule = {{ id = 'guest', codes = 'X', {rule} }}"
+        );
+        let mut shop = Shop::at_level(NEWEST_LEVEL, &prices, "");
+        let order = shop.buy(6, "X");
+        assert_eq!(shop.sale.price_of_order(order).unwrap().price.total, total * 100, "{rule}");
+    }
+}
+
+#[test]
+fn code_for_one_ticket_is_not_multiplied_by_returns() {
+    for first in [0, 1] {
+        let shop = &mut shop();
+        let order = shop.buy(2, "A");
+        let refunds = [first, 1 - first].map(|place| shop.refund(order, &[place]).unwrap());
+        assert!(refunds[0] <= 10_000 && refunds[0] + refunds[1] == 15_000, "{refunds:?}");
+    }
+}
+
+#[test]
 fn ticket_type_needs_a_code_with_a_use_left() {
     let shop = &mut shop();
     assert_eq!(hold_one(shop, "adult", "G"), Ok((100, vec![CodeState::TypeNotChosen])));
@@ -125,6 +161,8 @@ fn only_the_last_return_releases_a_code() {
 fn exchanged_tickets_share_one_use() {
     for (rule, code, final_uses) in [("half", "A", 0), ("final", "F", 1)] {
         let shop = &mut shop();
+        let for_all = LIST.replace("uses_per_code = 1, best_of", "uses_per_code = 1, tickets_per_use = 3, best_of");
+        set_prices(shop, &for_all, "three".into()).unwrap();
         let old = shop.buy(3, code);
         let by_seat = Deal::Move { old, places: vec![0], seats: vec![one_place(1)] };
         let by_hold = Deal::Exchange { old, places: vec![1] };
@@ -133,6 +171,17 @@ fn exchanged_tickets_share_one_use() {
             shop.refund(order, &[]).unwrap();
         }
         assert_eq!(uses(shop, rule, code), final_uses);
+    }
+}
+
+#[test]
+fn code_for_one_ticket_is_not_multiplied_by_an_exchange() {
+    for place in [0, 1] {
+        let shop = &mut shop();
+        let old = shop.buy(2, "A");
+        let new = shop.deal(Deal::Move { old, places: vec![place], seats: vec![one_place(1)] }, 0).unwrap();
+        let totals = [old, new].map(|order| shop.sale.price_of_order(order).unwrap().price.total);
+        assert_eq!((totals[0] + totals[1], uses(shop, "half", "A")), (15_000, 1), "{totals:?}");
     }
 }
 

@@ -3,7 +3,7 @@
 use onsale_domain::Sale;
 use onsale_domain::command::Request;
 use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::organiser::bank::{Booking, CHANGED, Share, Transfer};
+use onsale_domain::organiser::bank::{Booking, CHANGED, Reason, Share, Status, Transfer};
 use onsale_domain::outcome::Outcome;
 use onsale_domain::stored::Stored as _;
 use onsale_domain::vault::{Origin, VaultState};
@@ -71,6 +71,102 @@ fn reversal_cancels_only_tickets_that_are_no_longer_paid_for() {
     ] {
         assert_eq!(after(amounts), expected, "{amounts:?}");
     }
+}
+
+/// An order that was paid by transfer, and its organiser's book.
+struct Paid {
+    shop: Shop,
+    organiser: Sale,
+    order: OrderId,
+}
+
+impl Paid {
+    fn new(credits: &[i64]) -> Paid {
+        let (shop, _, order) = checkout(POLICY, TRANSFER);
+        let mut paid = Paid { shop, organiser: Sale::named_organiser("Opera", 1).unwrap(), order };
+        paid.organiser.raise_level(crate::policy::shop::NEWEST_LEVEL);
+        for (number, amount) in (0..).zip(credits) {
+            paid.book(number, *amount, Status::Recorded);
+        }
+        paid
+    }
+
+    fn book(&mut self, number: u32, amount: i64, status: Status) {
+        let order = (EVENT, self.order);
+        let shares =
+            Vec::from_iter((status == Status::Recorded).then(|| Share { order, name: number.to_string(), amount }));
+        let (id, money) = (number.into(), euros(amount));
+        let booking = Booking { number, id, money, orders: vec![order], shares, status, ..Booking::default() };
+        let version = self.organiser.organiser().unwrap().bank.version();
+        let write = Service::WriteBookings { version, bookings: vec![booking.into()], texts: Default::default() };
+        assert!(matches!(apply(&mut self.organiser, write), Outcome::Done(_)));
+        self.deliver();
+    }
+
+    fn deliver(&mut self) {
+        self.shop.run(self.organiser.next_batch(SaleId::of_organiser("Opera", 0), EVENT).delivery());
+    }
+
+    fn admits(&self) -> bool {
+        self.shop.sale.valid_ticket(onsale_domain::TicketNumber { order: 0, place: 0 }, 0).is_ok()
+    }
+}
+
+const RETURNED: Status = Status::Open { reason: Reason::Returned };
+
+#[test]
+fn undecided_debit_suspends_only_tickets_that_it_leaves_unpaid() {
+    const HALF: i64 = PRICE / 2;
+    for (credits, debit, reason, admits) in [
+        (&[PRICE][..], PRICE, Reason::Returned, false),
+        (&[PRICE], PRICE, Reason::Debit, false),
+        (&[PRICE], PRICE + 300, Reason::Returned, false),
+        (&[HALF, HALF], HALF, Reason::Returned, false),
+        (&[PRICE], PRICE, Reason::Duplicate, true),
+        (&[PRICE], 500, Reason::Debit, true),
+        (&[PRICE + 5], 5, Reason::Debit, true),
+        (&[PRICE, PRICE], PRICE, Reason::Returned, true),
+    ] {
+        let mut paid = Paid::new(credits);
+        let postings = paid.shop.sale.ledger().postings_len();
+        paid.book(credits.len() as u32, -debit, Status::Open { reason });
+        assert_eq!([paid.admits(), !paid.shop.sale.is_disputed(paid.order)], [admits; 2], "{credits:?} {debit}");
+        assert_eq!(paid.shop.sale.ledger().postings_len(), postings);
+    }
+}
+
+#[test]
+fn suspension_follows_the_decision_and_the_money() {
+    let mut paid = Paid::new(&[PRICE]);
+    for (status, admits) in [(RETURNED, false), (Status::Dismissed, true), (RETURNED, false)] {
+        paid.book(1, -PRICE, status);
+        assert_eq!(paid.admits(), admits);
+    }
+    let order = paid.order;
+    assert_eq!(paid.shop.apply(Service::TakeBack { order, places: Vec::new() }), Err(Rejection::OrderDisputed));
+    paid.book(2, PRICE, Status::Recorded);
+    assert!(paid.admits());
+
+    // Staff take the second payment for an excess.
+    let payment = payment(&paid.shop, order);
+    let charge = ChargeName { provider: payment.provider, reference: payment.charges[1].reference.clone() };
+    let (amount, reference) = (PRICE, "excess".to_owned());
+    paid.shop.run(Service::RecordManualRefund { order, charge, amount, reference, at_provider: false, force: false });
+    assert!(!paid.admits());
+}
+
+#[test]
+fn suspension_ends_if_the_book_has_lost_its_debit() {
+    let mut paid = Paid::new(&[PRICE]);
+    let before = paid.organiser.clone();
+    paid.book(1, -PRICE, RETURNED);
+    paid.organiser = before;
+    let resolve = || Service::Resolve { epoch: START_MS, since_ms: 0 };
+    apply(&mut paid.organiser, resolve());
+    paid.shop.run(resolve());
+    apply(&mut paid.organiser, paid.shop.sale.next_batch(EVENT, SaleId::of_organiser("Opera", 0)).delivery());
+    paid.deliver();
+    assert!(paid.admits());
 }
 
 #[test]

@@ -92,3 +92,28 @@ fn awaited_basket_is_reinstated_and_can_still_be_paid() {
     receive_money(&mut sales, Payment::BANK_TRANSFER);
     assert_eq!((paid(&sales), discrepancies(&sales)), (vec![1; 3], 0));
 }
+
+#[test]
+fn reversed_transfer_suspends_every_event_of_its_basket() {
+    use onsale_domain::organiser::bank::{Booking, Reason, Status};
+
+    let mut sales = priced_sales();
+    start_payment(&mut sales, Payment::BANK_TRANSFER);
+    receive_money(&mut sales, Payment::BANK_TRANSFER);
+    let (id, mut organiser) =
+        (SaleId::of_organiser("Opera", 0), onsale_domain::Sale::named_organiser("Opera", 1).unwrap());
+    super::advance_clock(&mut organiser, super::START_MS);
+    organiser.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    sales.insert(id, organiser);
+    for (version, status) in [(0, Status::Open { reason: Reason::Returned }), (1, Status::Dismissed)] {
+        let before = sales[&SaleId(2)].clone();
+        let (money, orders) = (Money::new("EUR", -3 * PRICE), vec![(SaleId(1), ORDER)]);
+        let bookings = vec![Booking { money, orders, status, ..Booking::default() }.into()];
+        run(sales.get_mut(&id).unwrap(), Service::WriteBookings { version, bookings, texts: Default::default() });
+        deliver_all(&mut sales);
+        // The second event loses that message.
+        sales.insert(SaleId(2), before);
+        super::resolve_sales(&mut sales, 0, NOW_MS + version).unwrap();
+        assert_eq!([1, 2, 3].map(|event| sales[&SaleId(event)].is_disputed(ORDER)), [version == 0; 3]);
+    }
+}

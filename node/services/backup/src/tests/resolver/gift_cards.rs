@@ -177,6 +177,36 @@ fn chargeback_of_a_spent_card_is_written_off_and_later_refunds_do_not_revive_it(
 }
 
 #[test]
+fn tickets_do_not_admit_while_the_money_for_their_card_is_gone() {
+    let mut theatre = Theatre::with_card();
+    theatre.sales.get_mut(&organiser()).unwrap().raise_level(HIGHEST);
+    theatre.spend(2, 30).unwrap();
+    theatre.spend(3, 10).unwrap();
+    theatre.pay(3, 20);
+    let admits = |theatre: &Theatre| {
+        let ticket = onsale_domain::TicketNumber { order: 0, place: 0 };
+        [2, 3].map(|event| theatre.sales[&SaleId(event)].valid_ticket(ticket, 0).is_ok())
+    };
+    let dispute = |theatre: &mut Theatre, stage| {
+        let dispute = Dispute { stage, amount: 50, fee: 0 };
+        theatre.send(1, Service::RecordDispute { order: OrderId(1), charge: *charge(), dispute }).unwrap();
+        admits(theatre)
+    };
+    let point = theatre.sales[&SaleId(2)].clone();
+    assert_eq!(dispute(&mut theatre, DisputeStage::Open), [false; 2]);
+    assert_eq!(dispute(&mut theatre.clone(), DisputeStage::Won), [true; 2]);
+    assert_eq!(dispute(&mut theatre, DisputeStage::Lost), [false; 2]);
+    theatre.rewind(2, &point);
+    assert_eq!(admits(&theatre), [false; 2]);
+    for is_honoured in [true, false] {
+        theatre.send(organiser().0, Service::HonourGiftCard { is_test: false, number: 1, is_honoured }).unwrap();
+        assert_eq!(admits(&theatre), [is_honoured; 2]);
+    }
+    theatre.refund(2).unwrap();
+    assert_eq!((admits(&theatre), theatre.available(), theatre.liability()), ([false; 2], 0, 0));
+}
+
+#[test]
 fn chargeback_takes_back_the_card_of_a_refund() {
     let mut theatre = Theatre::with_card();
     theatre.spend(2, 10).unwrap();
