@@ -3,7 +3,7 @@
 //!
 //! ```text
 //! maintenance, disasters, faults ──► fleet     processes, clocks, configuration files and `onsale ctl`
-//!                   buyer, audit ──► shop      the partner's gRPC calls and the gates
+//!             tail, buyer, audit ──► shop      the partner's gRPC calls and the gates
 //!                                └─► purchase  what was acknowledged to each buyer
 //!                          staff ──► script    runs the scripts of `features`, with a `browser` and mock servers
 //!                                └─► state     compares the state before and after a routine
@@ -26,6 +26,7 @@ mod script;
 mod shop;
 mod staff;
 mod state;
+mod tail;
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -126,6 +127,8 @@ struct Operator {
     people: Vec<String>,
     /// The email addresses that must have been erased.
     erased: Vec<String>,
+    /// For each cut, the purchase whose payment `buyer` started just after it. See `tail`.
+    cut_payments: Vec<usize>,
     tally: Tally,
 }
 
@@ -157,6 +160,7 @@ impl Operator {
             staff: Staff::new(features, &fleet.network, &shop, &mut rng)?,
             people: people.collect::<Result<_>>()?,
             erased: Vec::new(),
+            cut_payments: Vec::new(),
             feed: feed::Feed::default(),
             crowd: Crowd::new(&shop, buyers.into()),
             tally: Tally::new(),
@@ -273,7 +277,7 @@ fn retry_until<T>(goal: &str, mut attempt: impl FnMut() -> Result<Result<T>>) ->
             Err(error) if started.elapsed() > TIMEOUT => {
                 return Err(error.context(format!("timed out waiting until {goal}")));
             }
-            Err(_) => std::thread::sleep(Duration::from_millis(50) + started.elapsed().min(TIMEOUT / 10) / 4),
+            Err(_) => std::thread::sleep(Duration::from_millis(50) + started.elapsed().min(TIMEOUT / 10) / 10),
         }
     }
 }

@@ -25,9 +25,21 @@ impl Operator {
     pub(super) fn audit(&mut self) -> Result<()> {
         self.fleet.log("audit");
         let (shop, statement) = (self.shop.clone(), self.fleet.provider.statement()?);
-        for purchase in self.purchases() {
-            await_chargeback(&shop, purchase)?;
-            resolve_uncertain(&shop, purchase, &statement)?;
+        let buyers = self.crowd.buyers.iter_mut().chain([&mut self.buyer]);
+        let mut purchases: Vec<&mut Purchase> = buyers.flat_map(|buyer| &mut buyer.purchases).collect();
+        // The money must be right before anybody repeats anything.
+        let is_at_risk = |it: &Purchase| it.uses_provider() && (it.is_uncertain() || it.is_disputed);
+        for purchase in purchases.iter().filter(|it| is_at_risk(it)) {
+            check_never_both(&shop, purchase, &statement)?;
+        }
+        for purchase in &mut purchases {
+            resolve_payment(&shop, purchase)?;
+        }
+        for purchase in purchases.iter().filter(|it| is_at_risk(it)) {
+            await_tickets_or_money(&self.fleet, &shop, purchase)?;
+        }
+        for purchase in purchases {
+            repeat_refund(&shop, purchase)?;
             check_tickets(&shop, purchase)?;
         }
         let buyers = self.crowd.buyers.iter().chain([&self.buyer]);
@@ -75,9 +87,14 @@ impl Operator {
                 ("checked orders paid at the provider", is_checked && purchase.payment.is_certain()),
                 ("checked season tickets", is_checked && purchase.is_season()),
                 ("checked refunds", is_checked && purchase.refund.is_certain()),
+                ("checked partial refunds for which a recovery chose the ticket", purchase.is_other_ticket_voided),
                 ("checked chargebacks", purchase.is_charged_back),
                 ("checked scans", is_checked && purchase.scan.is_certain()),
-                ("excused: orders lost or refunded in the last seconds", !purchase.lost_tickets.is_empty()),
+                ("checked orders whose lost or refunded codes are refused", !purchase.lost_tickets.is_empty()),
+                (
+                    "excused: lost orders for which the shop took the money",
+                    !purchase.uses_provider() && !is_checked && !purchase.lost_tickets.is_empty(),
+                ),
                 ("checked payments that were lost in the last seconds", purchase.is_payment_lost),
             ] {
                 *tally.entry(label.into()).or_default() += usize::from(applies);
@@ -97,34 +114,52 @@ impl Operator {
     }
 }
 
-/// Waits until a chargeback has ended its tickets in all events, which nobody asks for.
-fn await_chargeback(shop: &Shop, purchase: &Purchase) -> Result<()> {
-    if !purchase.is_charged_back {
-        return Ok(());
-    }
-    super::retry_until("a chargeback ends its tickets", || {
-        let has_ended = shop.tickets(purchase)?.is_empty();
-        Ok(has_ended.then_some(()).with_context(|| format!("{purchase:?}")))
+/// Returns what the provider keeps of a purchase's money.
+fn net_amount(purchase: &Purchase, statement: &[Row]) -> i64 {
+    let name = purchase.reference();
+    statement.iter().filter(|row| row.payment == name).map(|row| row.amount).sum()
+}
+
+/// Checks that a buyer has no ticket whose money they had got back at the time of `statement`. This does not wait,
+/// because the doors are open.
+fn check_never_both(shop: &Shop, purchase: &Purchase, statement: &[Row]) -> Result<()> {
+    let (net, tickets) = (net_amount(purchase, statement), shop.tickets(purchase)?);
+    ensure!(
+        tickets.len() as i64 * purchase.price <= net,
+        "a buyer has both tickets and their money: the provider keeps {net} for {tickets:?} of {purchase:?}"
+    );
+    Ok(())
+}
+
+/// Waits until the provider keeps exactly the price of the tickets that the cluster has for a purchase.
+pub(super) fn await_tickets_or_money(fleet: &Fleet, shop: &Shop, purchase: &Purchase) -> Result<()> {
+    super::retry_until("a buyer has either tickets or their money", || {
+        let (net, tickets) = (net_amount(purchase, &fleet.provider.statement()?), shop.tickets(purchase)?);
+        let is_even = tickets.len() as i64 * purchase.price == net;
+        Ok(is_even.then_some(()).with_context(|| format!("the provider keeps {net} for {tickets:?} of {purchase:?}")))
     })
 }
 
-/// Does what a partner does after a disaster: it looks up its last payments, and repeats those of its last refunds
-/// that are still due. The tickets of a payment that the provider has refunded in full must end without that.
-fn resolve_uncertain(shop: &Shop, purchase: &mut Purchase, statement: &[Row]) -> Result<()> {
-    if !purchase.is_uncertain() {
+/// Looks up an uncertain payment. A buyer who still has the page of a lost one pays there, knowing of no disaster.
+fn resolve_payment(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
+    if !purchase.is_uncertain() || purchase.payment == Fact::No {
         return Ok(());
     }
-    if purchase.payment != Fact::No {
-        let is_known = shop.payment(purchase)?.is_some();
-        ensure!(is_known || purchase.payment == Fact::Maybe, "an acknowledged payment is lost: {purchase:?}");
-        (purchase.payment, purchase.is_payment_lost) = (Fact::acknowledged(is_known), !is_known);
-        purchase.payment_page.take_if(|_| !is_known);
+    let is_known = shop.payment(purchase)?.is_some();
+    ensure!(is_known || purchase.payment == Fact::Maybe, "an acknowledged payment is lost: {purchase:?}");
+    (purchase.payment, purchase.is_payment_lost) = (Fact::acknowledged(is_known), !is_known);
+    if !is_known && purchase.payment_page.is_some() {
+        purchase.pay_on_page()?;
     }
+    Ok(())
+}
+
+/// Repeats an uncertain refund, as a partner does. If the provider has paid it already, that must pay nothing more.
+fn repeat_refund(shop: &Shop, purchase: &mut Purchase) -> Result<()> {
     if purchase.refund == Fact::Maybe {
-        shop.await_season(purchase)?;
-        let name = purchase.reference();
-        let amounts = statement.iter().filter(|row| row.payment == name).map(|row| row.amount);
-        if amounts.reduce(|sum, amount| sum + amount) != Some(0) {
+        let is_first_left = matches!(&shop.tickets(purchase)?[..], [only] if only.number.ends_with("-1"));
+        purchase.is_other_ticket_voided = purchase.is_refund_partial && purchase.uses_provider() && is_first_left;
+        if !purchase.is_other_ticket_voided {
             // A rejection means that the tickets are gone already, which is checked next.
             shop.refund(purchase)?;
         }
@@ -188,13 +223,11 @@ fn check_money(fleet: &Fleet, shop: &Shop, purchases: &[&Purchase]) -> Result<()
     let at_provider: i64 = statement.iter().map(|row| row.amount - row.fee).sum();
     let mut at_shop = 0;
     for purchase in purchases {
-        let name = purchase.reference();
-        let rows = statement.iter().filter(|row| row.payment == name);
-        if purchase.payment == Fact::No && !purchase.is_payment_lost {
-            at_shop += purchase.value();
-        } else {
-            let net: i64 = rows.map(|row| row.amount).sum();
+        if purchase.uses_provider() {
+            let net = net_amount(purchase, &statement);
             ensure!(net == purchase.value(), "the provider keeps {net} for {purchase:?}");
+        } else {
+            at_shop += purchase.value();
         }
     }
     for (account, amount) in [("provider", at_provider), ("refunds_due", 0), ("partner", at_shop), ("seasons", 0)] {

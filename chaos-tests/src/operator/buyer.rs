@@ -13,7 +13,7 @@ use std::time::Duration;
 use anyhow::{Context as _, Result, anyhow, ensure};
 use onsale_proto::channel::v1::PaymentState;
 use onsale_tools::load::Line;
-use onsale_tools::local::provider;
+use onsale_tools::local::provider::RunningProvider;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -27,6 +27,16 @@ const BURST: u32 = 12;
 /// fast one.
 const SLOWDOWN: Duration = Duration::from_millis(200);
 
+/// What a buyer orders.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Basket {
+    /// One or two tickets, which a refund returns together.
+    Tickets,
+    /// Two tickets, of which a refund returns the first.
+    Pair,
+    Season,
+}
+
 pub struct Buyer {
     pub purchases: Vec<Purchase>,
     shop: Arc<Shop>,
@@ -38,11 +48,16 @@ impl Buyer {
         Buyer { purchases: Vec::new(), shop: Arc::clone(shop), rng: StdRng::seed_from_u64(seed) }
     }
 
+    /// Picks a basket that is refunded as a whole.
+    pub(crate) fn any_whole_basket(&mut self) -> Basket {
+        if self.rng.random_bool(0.35) { Basket::Season } else { Basket::Tickets }
+    }
+
     fn act(&mut self) -> Result<()> {
-        let is_season = self.rng.random_bool(0.3);
+        let basket = if self.rng.random_bool(0.2) { Basket::Pair } else { self.any_whole_basket() };
         match self.rng.random_range(0..12) {
-            0..2 => self.buy(is_season),
-            2..5 => self.start_payment(is_season),
+            0..2 => self.buy(basket),
+            2..5 => self.start_payment(basket).map(drop),
             5..9 => self.pay(),
             9..11 => self.refund(),
             _ => self.scan(),
@@ -50,17 +65,17 @@ impl Buyer {
     }
 
     /// Returns the index of the new purchase, or `None` if its seats are taken.
-    fn hold(&mut self, is_season: bool) -> Result<Option<usize>> {
+    fn hold(&mut self, basket: Basket) -> Result<Option<usize>> {
         let mut events = self.shop.events.clone();
         let first = self.rng.random_range(0..events.len());
         events.rotate_left(first);
-        let (seats, line) = if is_season {
+        let (seats, line) = if basket == Basket::Season {
             let seat = self.rng.random_range(0..SEATS_PER_SECTION);
             (1, Line::Seats(vec![(1, seat)]))
         } else {
             // Choosing the best seats resells any that a refund or a disaster has freed, which exposes double sales.
             events.truncate(1);
-            let seats = self.rng.random_range(1..=2);
+            let seats = if basket == Basket::Pair { 2 } else { self.rng.random_range(1..=2) };
             (seats, Line::best(seats))
         };
         let purchase = Purchase {
@@ -68,7 +83,7 @@ impl Buyer {
             events,
             seats: seats.into(),
             price: if self.rng.random_bool(0.3) { PROMO_PRICE } else { FULL_PRICE },
-            is_refund_partial: seats > 1 && self.rng.random(),
+            is_refund_partial: basket == Basket::Pair,
             ..Purchase::default()
         };
         Ok(self.shop.hold(&purchase, &line)?.then(|| {
@@ -78,8 +93,8 @@ impl Buyer {
     }
 
     /// Buys without a provider, as a shop that collects the money itself.
-    pub(crate) fn buy(&mut self, is_season: bool) -> Result<()> {
-        let Some(index) = self.hold(is_season)? else {
+    pub(crate) fn buy(&mut self, basket: Basket) -> Result<()> {
+        let Some(index) = self.hold(basket)? else {
             return Ok(());
         };
         let purchase = &mut self.purchases[index];
@@ -90,8 +105,7 @@ impl Buyer {
 
     /// Places an order with a new email address, and returns the address.
     pub(crate) fn buy_with_email(&mut self) -> Result<String> {
-        let is_season = false;
-        self.buy(is_season)?;
+        self.buy(Basket::Tickets)?;
         let email = format!("buyer-{}@example.org", self.purchases.len());
         let purchase = self.purchases.last().context("nothing is on sale")?;
         let is_accepted = self.shop.set_email(purchase, &email)?;
@@ -100,50 +114,80 @@ impl Buyer {
     }
 
     /// Starts a payment and leaves it open. A later call to `pay` completes it, possibly after a restart or disaster.
-    pub(crate) fn start_payment(&mut self, is_season: bool) -> Result<()> {
-        let Some(index) = self.hold(is_season)? else {
-            return Ok(());
+    /// Returns the index of the purchase, or `None` if its seats are taken.
+    pub(crate) fn start_payment(&mut self, basket: Basket) -> Result<Option<usize>> {
+        let Some(index) = self.hold(basket)? else {
+            return Ok(None);
         };
         let purchase = &mut self.purchases[index];
         purchase.payment = Fact::Maybe;
         purchase.payment_page = Some(self.shop.start_payment(purchase)?);
         purchase.payment = Fact::acknowledged(true);
-        Ok(())
+        Ok(Some(index))
+    }
+
+    /// Like `start_payment`, but tries other seats until it gets some.
+    pub(crate) fn insist_on_payment(&mut self, basket: Basket) -> Result<usize> {
+        let started = (0..SEATS_PER_SECTION).find_map(|_| self.start_payment(basket).transpose());
+        started.context("the buyers' events reject every hold")?
     }
 
     /// Pays the oldest open payment.
     pub(crate) fn pay(&mut self) -> Result<()> {
-        let mut purchases = self.purchases.iter_mut();
-        let open = purchases.find_map(|it| Some((it.payment_page.take()?, it)));
-        let Some((page, purchase)) = open else {
-            return Ok(());
-        };
-        purchase.order = Fact::Maybe;
-        provider::pay_on_page(&page)?;
+        let open = self.purchases.iter().position(|it| it.payment_page.is_some());
+        open.map_or(Ok(()), |index| self.pay_order(index))
+    }
+
+    /// Pays an open payment, which must get its tickets.
+    pub(crate) fn insist_on_order(&mut self, index: usize) -> Result<()> {
+        self.pay_order(index)?;
+        let purchase = &self.purchases[index];
+        ensure!(purchase.order.is_certain(), "a payment has not got its tickets: {purchase:?}");
+        Ok(())
+    }
+
+    fn pay_order(&mut self, index: usize) -> Result<()> {
+        self.submit_payment(index)?;
+        let purchase = &mut self.purchases[index];
         let state = self.shop.payment(purchase)?;
         ensure!(state.is_some(), "an acknowledged payment is unknown: {purchase:?}");
         record_order(&self.shop, purchase, state == Some(PaymentState::Paid))
     }
 
+    /// Pays an open payment without waiting for its outcome.
+    pub(crate) fn submit_payment(&mut self, index: usize) -> Result<()> {
+        self.purchases[index].pay_on_page()
+    }
+
     pub fn refund(&mut self) -> Result<()> {
-        if let Some(purchase) = newest_unused(&mut self.purchases) {
-            purchase.refund = Fact::Maybe;
-            purchase.refund = Fact::acknowledged(self.shop.refund(purchase)?);
-        }
-        Ok(())
+        newest_unused(&self.purchases).map_or(Ok(()), |index| self.refund_order(index).map(drop))
+    }
+
+    /// Returns whether the refund was accepted.
+    pub(crate) fn refund_order(&mut self, index: usize) -> Result<bool> {
+        let purchase = &mut self.purchases[index];
+        purchase.refund = Fact::Maybe;
+        purchase.refund = Fact::acknowledged(self.shop.refund(purchase)?);
+        Ok(purchase.refund.is_certain())
     }
 
     /// Has the bank take back the newest payment, if that has unused tickets.
-    pub(crate) fn charge_back(&mut self, provider: &provider::RunningProvider) -> Result<()> {
-        let Some(purchase) = newest_unused(&mut self.purchases).filter(|it| it.payment.is_certain()) else {
-            return Ok(());
-        };
-        purchase.is_charged_back = true;
-        provider.dispute(&purchase.reference(), "lost")
+    pub(crate) fn charge_back(&mut self, provider: &RunningProvider) -> Result<()> {
+        let paid = newest_unused(&self.purchases).filter(|it| self.purchases[*it].payment.is_certain());
+        paid.map_or(Ok(()), |index| self.dispute(index, provider, "lost"))
+    }
+
+    /// Has the bank set a payment's dispute to `open`, `won` or `lost`.
+    pub(crate) fn dispute(&mut self, index: usize, provider: &RunningProvider, state: &str) -> Result<()> {
+        let purchase = &mut self.purchases[index];
+        purchase.is_disputed = true;
+        purchase.is_charged_back = state == "lost";
+        provider.dispute(&purchase.reference(), state)
     }
 
     fn scan(&mut self) -> Result<()> {
-        if let Some(purchase) = newest_unused(&mut self.purchases) {
+        if let Some(index) = newest_unused(&self.purchases) {
+            let purchase = &mut self.purchases[index];
             purchase.scan = Fact::Maybe;
             let refusal = self.shop.scan(&purchase.tickets[0])?;
             ensure!(refusal.is_none(), "the gate refuses a valid ticket as {refusal:?}: {purchase:?}");
@@ -168,10 +212,10 @@ fn record_order(shop: &Shop, purchase: &mut Purchase, is_sold: bool) -> Result<(
     Ok(())
 }
 
-/// Returns the newest certain order that has been neither refunded nor scanned.
-fn newest_unused(purchases: &mut [Purchase]) -> Option<&mut Purchase> {
-    let mut sold = purchases.iter_mut().filter(|it| it.order.is_certain());
-    sold.rfind(|it| it.refund == Fact::No && it.scan == Fact::No && !it.is_charged_back)
+/// Returns the index of the newest certain order that has not been refunded, scanned or disputed.
+fn newest_unused(purchases: &[Purchase]) -> Option<usize> {
+    let is_unused = |it: &Purchase| it.refund == Fact::No && it.scan == Fact::No && !it.is_disputed;
+    purchases.iter().rposition(|it| it.order.is_certain() && is_unused(it))
 }
 
 /// Buyers who run on background threads between `start` and `finish`.

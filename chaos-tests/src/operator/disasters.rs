@@ -2,16 +2,18 @@
 //! `docs/operator/backup-and-restore.md`. The operator then only makes the decisions that the report leaves.
 //!
 //! Each one determines the time before which every write must survive, and kills the nodes during a burst of purchases,
-//! just after a payment, a refund and a chargeback.
+//! while money moves in the `tail` of the log.
 
 use std::path::Path;
 
 use anyhow::{Context as _, Result, anyhow, ensure};
-use onsale_api::recovery::{LastRecovery, RecoveryStep};
+use onsale_api::recovery::{LastRecovery, RecoveryNote, RecoveryReport, RecoveryStep};
 use onsale_api::text::time_text;
 use onsale_backup::{Backup, Store};
 use rand::RngExt as _;
+use serde_json::json;
 
+use super::buyer::Basket;
 use super::fleet::{Fleet, SALE_GROUPS};
 use super::state::State;
 use super::{Operator, now_ms};
@@ -20,7 +22,8 @@ impl Operator {
     /// Picks a restore point, makes various changes after it, and restores the cluster to that point.
     pub(super) fn restore_earlier(&mut self) -> Result<()> {
         self.await_backup()?;
-        self.buyer.start_payment(self.rng.random())?;
+        let basket = self.buyer.any_whole_basket();
+        self.buyer.start_payment(basket)?;
         self.crowd.burst()?;
         let point = (now_ms(), self.staff.expected.clone());
         self.buyer.pay()?;
@@ -45,7 +48,7 @@ impl Operator {
     /// Restores the latest backup. With `point`, which is a time and the expected state then, restores to that time.
     pub(super) fn restore(&mut self, point: Option<(u64, State)>) -> Result<()> {
         // Lose all nodes. Writes that the backup does not cover may be lost with them.
-        self.prepare_money()?;
+        let flows = self.begin_flows()?;
         self.await_backup()?;
         let target = self.any_member();
         let moving = if self.sometimes(0.3, "moves in flight at a disaster") {
@@ -57,10 +60,8 @@ impl Operator {
         self.crowd.burst()?;
         if moving.is_some() {
             self.pause(500);
-        } else {
-            self.move_money()?;
         }
-        let mut lost = self.lose_members()?;
+        let mut lost = self.lose_tail(flows, &[])?;
         drop(moving);
         let (backup, complete_ms) = (self.fleet.backup_dir(), backed_up_until_ms(&self.fleet)?);
         self.fleet.log(&format!("the backup is complete until {complete_ms}"));
@@ -113,23 +114,6 @@ impl Operator {
         self.reopen(&lost)
     }
 
-    /// Makes two paid orders and an open payment, which the disaster does not lose.
-    fn prepare_money(&mut self) -> Result<()> {
-        for _ in 0..3 {
-            self.buyer.start_payment(self.rng.random_bool(0.3))?;
-        }
-        (0..2).try_for_each(|_| self.buyer.pay())
-    }
-
-    /// Moves money at the provider in each way, so late that neither the backup nor a survivor is likely to have it.
-    fn move_money(&mut self) -> Result<()> {
-        self.buyer.refund()?;
-        self.buyer.charge_back(&self.fleet.provider)?;
-        self.buyer.pay()?;
-        self.pause(100);
-        Ok(())
-    }
-
     /// Kills a member at some point of its start or of the recovery, and starts it again.
     fn crash_member(&mut self) -> Result<()> {
         let victim = self.any_member();
@@ -138,8 +122,8 @@ impl Operator {
         self.fleet.start(victim)
     }
 
-    /// Waits for the end of the recovery, and resumes the sales that it has left to a person.
-    fn read_report(&mut self) -> Result<()> {
+    /// Waits for the end of the recovery. Only the staff's changes that a restore has undone may be left to a person.
+    fn read_report(&mut self) -> Result<RecoveryReport> {
         let report = self.fleet.retry_until("the recovery has finished", |fleet| {
             let LastRecovery { recovery } = fleet.network.get(fleet.members[0], "/v1/recovery")?;
             let report = recovery.context("the cluster has no record of a recovery")?;
@@ -154,6 +138,16 @@ impl Operator {
         ] {
             *self.tally.entry(label.into()).or_default() += count as usize;
         }
+        for RecoveryNote { event_id, text } in &report.decisions {
+            let is_about = |event: &u64| *event_id == Some(*event) || text.contains(&event.to_string());
+            let is_undone = report.restored_to.is_some() && !self.shop.events.iter().any(is_about);
+            ensure!(is_undone, "the recovery needs a manual step: {text}");
+        }
+        Ok(report)
+    }
+
+    /// Resumes the staff's events that a restore to a point has paused.
+    fn acknowledge(&mut self, report: &RecoveryReport) -> Result<()> {
         for event in self.staff.open_events() {
             let resume = format!("events resume {event}");
             if report.decisions.iter().any(|it| it.text.contains(&resume)) {
@@ -202,34 +196,26 @@ impl Operator {
         self.reopen(&lost)
     }
 
-    /// Kills all members, stops the buyers, and returns the lost nodes.
-    fn lose_members(&mut self) -> Result<Vec<u64>> {
-        let lost = std::mem::take(&mut self.fleet.members);
-        lost.iter().for_each(|node| self.fleet.kill(*node));
-        self.crowd.cut_off()?;
-        Ok(lost)
-    }
-
     /// Kills all other members during a burst, marks the writes that may be lost, and returns the killed nodes.
     fn lose_all_but(&mut self, survivors: Vec<u64>) -> Result<Vec<u64>> {
-        self.prepare_money()?;
+        let flows = self.begin_flows()?;
         let complete_ms = self.await_caught_up(&survivors)?;
         self.fleet.log(&format!("the survivors are complete until {complete_ms}"));
         self.fleet.members.retain(|it| !survivors.contains(it));
-        let is_stale = self.sometimes(0.4, "survivors that had fallen behind");
-        if is_stale {
+        if self.sometimes(0.4, "survivors that had fallen behind") {
             self.fleet.kill(survivors[0]);
             self.crowd.burst()?;
             self.await_backup()?;
         }
         self.crowd.burst()?;
-        self.move_money()?;
-        let lost = self.lose_members()?;
+        let lost = self.lose_tail(flows, &survivors)?;
         // What only the backup has must come back too.
         let complete_ms = complete_ms.max(backed_up_until_ms(&self.fleet)?);
         self.fleet.log(&format!("together with the backup, they are complete until {complete_ms}"));
-        if is_stale {
-            self.fleet.start(survivors[0])?;
+        for node in &survivors {
+            if !self.fleet.is_running(*node) {
+                self.fleet.start(*node)?;
+            }
         }
         self.fleet.members = survivors;
         for purchase in self.purchases() {
@@ -241,18 +227,29 @@ impl Operator {
     /// Audits the recovered cluster, restarts the buyers, and grows the cluster back to three nodes.
     fn reopen(&mut self, lost: &[u64]) -> Result<()> {
         self.fleet.await_redundancy()?;
-        self.read_report()?;
+        let report = self.read_report()?;
+        self.check_cut()?;
         self.audit()?;
-        if !lost.is_empty() && self.sometimes(0.3, "lost nodes that reach only the backup") {
+        // A season ticket shows that both events sell.
+        let season = self.buyer.insist_on_payment(Basket::Season)?;
+        self.buyer.insist_on_order(season)?;
+        self.acknowledge(&report)?;
+        let meet_fence = !lost.is_empty() && self.sometimes(0.4, "lost nodes that reach only the backup");
+        if meet_fence {
             self.check_fence(lost)?;
         }
         self.crowd.start();
-        if self.sometimes(0.5, "reboots of the lost nodes") {
+        // Lost nodes always return in one way or the other.
+        if !lost.is_empty() && (!meet_fence || self.rng.random()) {
+            self.count_case("lost nodes that reach their successors");
             let old: Result<Vec<_>> = lost.iter().map(|node| self.fleet.boot(*node)).collect();
-            for mut process in old? {
+            for (node, mut process) in lost.iter().zip(old?) {
                 self.fleet.retry_until("the lost nodes are fenced off", |_| {
                     process.try_wait()?.context("one is still running")
                 })?;
+                let log = std::fs::read_to_string(self.fleet.data_dir(*node).with_extension("log"))?;
+                let reason = log.lines().rfind(|it| it.starts_with("onsale: ")).unwrap_or_default();
+                ensure!(reason.contains(" replaced"), "node {node} has ended for another reason: {reason}");
             }
         }
         lost.iter().try_for_each(|node| self.fleet.wipe(*node))?;
@@ -264,15 +261,28 @@ impl Operator {
         let members = self.fleet.members.clone();
         members.iter().for_each(|node| self.fleet.kill(*node));
         lost.iter().try_for_each(|node| self.fleet.start(*node))?;
-        for node in lost {
-            self.fleet.retry_until("a lost node has found the fence", |fleet| {
-                match fleet.network.send(*node, "/readyz", None) {
-                    Err(error) if error.to_string().contains("has replaced this cluster") => Ok(Ok(())),
-                    Err(error) => Err(error),
-                    Ok(_) => Ok(Err(anyhow!("node {node} is ready, although it was replaced"))),
+        let mut tickets = self.buyer.purchases.iter().flat_map(|it| &it.tickets);
+        let ticket = tickets.next().context("the buyer has no ticket")?;
+        let gate = format!("/v1/events/{}/gate/redeem", ticket.event);
+        let scan = json!({ "gate": "north", "code": ticket.code });
+        // From their start, they must refuse everything, and in the end for the right reason.
+        self.fleet.retry_until("the lost nodes have found the fence", |fleet| {
+            let mut other_reason = None;
+            for &node in lost {
+                for (what, outcome) in [
+                    ("sells", self.shop.hold_at(node)),
+                    ("checks tickets", fleet.network.send(node, &gate, Some(&scan)).map(drop)),
+                    ("is ready", fleet.network.send(node, "/readyz", None).map(drop)),
+                ] {
+                    match outcome {
+                        Ok(()) => return Ok(Err(anyhow!("node {node} {what}, although it was replaced"))),
+                        Err(error) if format!("{error:#}").contains("has replaced this cluster") => {}
+                        Err(error) => other_reason = Some(error.context(format!("whether node {node} {what}"))),
+                    }
                 }
-            })??;
-        }
+            }
+            other_reason.map_or(Ok(Ok(())), Err)
+        })??;
         lost.iter().for_each(|node| self.fleet.kill(*node));
         members.iter().try_for_each(|node| self.fleet.start(*node))?;
         self.fleet.await_redundancy().map(drop)

@@ -199,6 +199,10 @@ impl Fleet {
         Ok(fs::rename(new, clock)?)
     }
 
+    pub(crate) fn is_running(&self, node: u64) -> bool {
+        self.processes.contains_key(&node)
+    }
+
     pub fn kill(&mut self, node: u64) {
         self.network.booted.fetch_and(!(1 << node), Ordering::Relaxed);
         // Dropping a `Process` kills it.

@@ -10,6 +10,7 @@ use anyhow::{Context as _, Result, ensure};
 use rand::RngExt as _;
 
 use super::Operator;
+use super::buyer::Basket;
 use super::fleet::SALE_GROUPS;
 
 impl Operator {
@@ -172,11 +173,11 @@ impl Operator {
     /// Enables load shedding. A buyer who has already started paying must still get tickets.
     pub(super) fn shed(&mut self) -> Result<()> {
         let class = ["watching", "holds", "payments"][self.rng.random_range(0..3)];
-        self.buyer.start_payment(false)?;
+        self.buyer.start_payment(Basket::Tickets)?;
         self.ctl(&format!("shed {class} --for 15m"))?;
         self.buyer.pay()?;
         self.ctl("shed --off")?;
-        self.buyer.buy(false)
+        self.buyer.buy(Basket::Tickets)
     }
 
     pub(super) fn upgrade(&mut self) -> Result<()> {

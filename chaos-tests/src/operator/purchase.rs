@@ -1,7 +1,9 @@
 //! A buyer's record of which steps of a purchase were acknowledged. The audit checks the cluster against it. A
 //! *disaster* is a restore or forced takeover, which may lose the last seconds of sales.
 
+use anyhow::{Context as _, Result};
 use bytes::Bytes;
+use onsale_tools::local::provider;
 
 use super::now_ms;
 
@@ -24,6 +26,9 @@ pub struct Purchase {
     pub refund: Fact,
     /// Whether the refund is for the first ticket only.
     pub is_refund_partial: bool,
+    /// Whether a recovery knew only the amount of that refund, and has ended the second ticket instead.
+    pub is_other_ticket_voided: bool,
+    pub is_disputed: bool,
     /// Whether the buyer's bank has taken the money back. No disaster undoes that.
     pub is_charged_back: bool,
     /// The check-in of the first ticket.
@@ -79,6 +84,17 @@ impl Purchase {
         format!("{}-{:032x}", self.events[0], self.id)
     }
 
+    /// Returns whether the provider collects the money, instead of the shop.
+    pub(crate) fn uses_provider(&self) -> bool {
+        self.payment != Fact::No || self.is_payment_lost
+    }
+
+    pub(crate) fn pay_on_page(&mut self) -> Result<()> {
+        let page = self.payment_page.take().context("the payment is not open")?;
+        self.order = Fact::Maybe;
+        provider::pay_on_page(&page)
+    }
+
     pub(crate) fn is_season(&self) -> bool {
         self.events.len() > 1
     }
@@ -96,11 +112,12 @@ impl Purchase {
 
     /// Returns the tickets that were not refunded.
     pub(crate) fn valid_tickets(&self) -> impl Iterator<Item = &Ticket> {
-        // A partial refund returns only the first ticket, whose number ends in `-1`.
+        // A ticket's number ends in its place in the order.
+        let returned = if self.is_other_ticket_voided { "-2" } else { "-1" };
         self.tickets
             .iter()
             .filter(|_| !self.is_charged_back)
-            .filter(|ticket| self.refund == Fact::No || (self.is_refund_partial && !ticket.number.ends_with("-1")))
+            .filter(move |it| self.refund == Fact::No || (self.is_refund_partial && !it.number.ends_with(returned)))
     }
 
     /// Returns the number of tickets that the order has if it exists.

@@ -7,8 +7,9 @@
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
+use std::time::Duration;
 
-use anyhow::{Context as _, Result, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use bytes::Bytes;
 use onsale_cluster::components::{Net, WallClock};
 use onsale_proto::channel::v1 as pb;
@@ -302,6 +303,20 @@ impl Shop {
         self.runtime.block_on(client.get_seats(request)).is_ok()
     }
 
+    /// Asks one node for the best seat, once.
+    pub(crate) fn hold_at(&self, node: u64) -> Result<()> {
+        let request = pb::PlaceHoldRequest {
+            event_id: self.events[0],
+            idempotency_key: self.new_key(),
+            buyer: self.new_key(),
+            lines: vec![unary::line(&Line::best(1))],
+            ..Default::default()
+        };
+        let mut client = SalesServiceClient::new(self.nodes[&node].clone());
+        self.runtime.block_on(async { tokio::time::timeout(TIMEOUT / 8, client.place_hold(request)).await })??;
+        Ok(())
+    }
+
     pub(crate) fn http(&self, path: &str, body: Option<&Value>) -> Result<Value> {
         let text = self.retry(path, |node| self.network.send(node, path, body))?;
         Ok(serde_json::from_str(&text)?)
@@ -315,13 +330,25 @@ impl Shop {
     ) -> Result<Option<T>> {
         self.retry(name, |node| {
             let future = send(self.nodes[&node].clone(), request.clone());
-            let timed = async { tokio::time::timeout(TIMEOUT / 8, future).await };
+            // A survivor would keep the call for seconds, while it waits for a leader.
+            let timed = async {
+                tokio::select! {
+                    answer = tokio::time::timeout(TIMEOUT / 8, future) => Ok(answer?),
+                    () = self.until_cut_off() => Err(anyhow!(CutOff)),
+                }
+            };
             match self.runtime.block_on(timed)? {
                 Ok(answer) => Ok(Some(answer.into_inner())),
                 Err(status) if matches!(unary::classify(&status), Verdict::Rejected { .. }) => Ok(None),
                 Err(status) => Err(status.into()),
             }
         })
+    }
+
+    async fn until_cut_off(&self) {
+        while !self.is_cut_off.load(Ordering::Relaxed) {
+            tokio::time::sleep(Duration::from_millis(100)).await;
+        }
     }
 
     fn retry<T>(&self, name: &str, attempt: impl Fn(u64) -> Result<T>) -> Result<T> {
