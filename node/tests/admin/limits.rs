@@ -93,6 +93,9 @@ fn server_insists_on_answers_prices_and_a_future_date() {
 
     let past = node.call("POST", "/v1/events?name=Typo&dedupe=true&starts_at=2020-05-01T19:00:00Z", HALL);
     assert!(past.status == 400 && past.text().contains("is in the past"), "{}", past.text());
+    let exhibition = "name = 'Museum'\n[[section]]\nname = 'Entry'\nplaces = 9\ndays = [2090-03-02]\ntimes = ['10:00']";
+    let exhibition = node.post("/v1/plans/convert", exhibition)["plan"].to_string();
+    node.post("/v1/events?name=Running&starts_at=2020-05-01T19:00:00Z", &exhibition);
     let unpriced = node.post("/v1/events?name=Run&dedupe=true&starts_at=2090-05-01T19:00:00Z", HALL);
     let unpriced = format!("/v1/events/{}", unpriced["event_id"]);
     node.post(&format!("{unpriced}/series"), r#"{"every": "day", "count": 2}"#);

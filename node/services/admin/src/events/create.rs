@@ -55,7 +55,7 @@ impl Admin {
             return Err(plan_too_large(blueprint.entry_bytes, bytes_max).into());
         }
         if self.event_entry(sale_id).is_err() {
-            self.check_not_past(&event)?;
+            self.check_not_past(&event, blueprint.last_slot_ms)?;
             crate::seasons::check_name(self, &entry(sale_id, 0, &event), None)?;
         }
         let entry = self.reserve(sale_id, &event).await?;
@@ -102,9 +102,11 @@ impl Admin {
         })
     }
 
-    /// Refuses an event that started over a day ago and has no later end, which is probably a mistyped year.
-    fn check_not_past(&self, event: &NewEvent) -> Result<(), Problem> {
-        let last_ms = event.details.ends_at_ms.max(event.starts_at_ms.saturating_add(DAY_MS));
+    /// Refuses an event that started over a day ago and has no later end or time slot, which is probably a
+    /// mistyped year.
+    fn check_not_past(&self, event: &NewEvent, last_slot_ms: Option<i64>) -> Result<(), Problem> {
+        let last_start_ms = event.starts_at_ms.max(last_slot_ms.unwrap_or_default());
+        let last_ms = event.details.ends_at_ms.max(last_start_ms.saturating_add(DAY_MS));
         if event.starts_at_ms > 0 && last_ms < self.confirmed_ms() as i64 {
             let start = onsale_api::timestamp::format(event.starts_at_ms);
             return Err(Problem::bad_request(onsale_units::message!("event.past", start).prefixed("starts_at")));

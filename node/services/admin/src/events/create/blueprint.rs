@@ -29,6 +29,8 @@ pub(super) struct Blueprint {
     pub warnings: Vec<String>,
     /// The seats that the plan keeps off sale.
     pub blocked: Vec<SeatRef>,
+    /// When the last time slot starts, on the venue's clocks.
+    pub last_slot_ms: Option<i64>,
     /// Seeds the hash tables of every replica, and is unknown to partners. It depends on the plan and the rules, so it
     /// also distinguishes a retry from a different request with the same key.
     pub hash_seed: u64,
@@ -47,9 +49,8 @@ impl Blueprint {
         let (_, layout) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         // The seed ignores the drawing and the slots, so that a creation begun by an earlier release can be retried.
         (imported.seat_map.stage, imported.seat_map.shapes) = (None, Vec::new());
-        for section in &mut imported.seat_map.sections {
-            section.slot = None;
-        }
+        let slots = imported.seat_map.sections.iter_mut().filter_map(|section| section.slot.take());
+        let last_slot_ms = slots.map(|slot| slot.local_start_ms).max();
         let (etag, _) = onsale_plan::layout_bytes(&imported.seat_map).map_err(internal)?;
         if let Some(problem) = minimum_quotas_problem(&event.rules, capacity(&imported.venue)) {
             return Err(problem);
@@ -73,6 +74,7 @@ impl Blueprint {
             stage: imported.report.stage.to_string(),
             warnings: imported.report.warnings,
             blocked: imported.blocked,
+            last_slot_ms,
             hash_seed,
         })
     }
