@@ -8,6 +8,7 @@
 //! 2. **Supply.** The tickets that admitted visitors are expected to take may exceed those available only slightly, to
 //!    allow for some finding nothing they like. Until enough visitors have had time to choose, all who are still
 //!    choosing count as buyers. At first only bots have bought, and a person who is choosing looks like a no-show.
+//!    The tickets that presumed no-shows could still take are promised to others only in steps.
 //! 3. **Latency.** The rate grows by at most 50% per second, and falls by 20% per second while holds are too slow.
 //!
 //! The controller uses no clock, floats or randomness. The leader's admission task samples about four times per second,
@@ -46,6 +47,10 @@ const EXCESS_TICKETS: u64 = 10;
 /// Caps that excess, in thousandths of the passes used. A fast sale could otherwise admit everyone within `EXCESS_MS`,
 /// and the quickest would win.
 const EXCESS_SHARE_MAX: u64 = 10;
+
+/// The step in which the tickets of presumed no-shows are promised again, in thousandths of all tickets, and its least size.
+const STEP_SHARE: u64 = 80;
+const STEP_MIN: u64 = 100;
 
 /// A visitor's expected time to choose seats, in thousandths of the pass's lifetime.
 const CHOOSING_SHARE: u64 = 200;
@@ -303,6 +308,9 @@ impl AdmissionPacer {
             let passes = self.choosers_for(ticket_budget, sample);
             return by_operator.min(passes.saturating_sub(self.still_choosing(sample)));
         }
+        // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
+        let expected = self.show_ups.expected().min(sample.active);
+        let ticket_budget = ticket_budget.min(tickets_to_promise(sample, sample.active.saturating_sub(expected)));
         // A budget of 200 tickets at 2 per purchase allows 100 purchases. Ignoring the excess, if admitted visitors are
         // expected to make 40 and the turnout is 50%, the other 60 need 120 admissions.
         let passes = match sample.uses {
@@ -311,8 +319,6 @@ impl AdmissionPacer {
         };
         let excess = ratio(self.capacity, EXCESS_MS, WHOLE.saturating_mul(1000));
         let excess = excess.min(ratio(sample.uses, EXCESS_SHARE_MAX, WHOLE));
-        // The estimate does not know about expired passes, so cap it by the actual number of unused ones.
-        let expected = self.show_ups.expected().min(sample.active);
         let more = passes.saturating_add(excess).saturating_sub(expected);
         by_operator.min(ratio(more, ONE, self.turnout()))
     }
@@ -344,6 +350,16 @@ impl AdmissionPacer {
     fn turnout(&self) -> u64 {
         self.show_ups.share().unwrap_or(ONE)
     }
+}
+
+/// Returns how many tickets may be promised at once while `no_shows` passes are valid, but not expected to be used.
+///
+/// Bots can pose as no-shows, and then outrun the people who were admitted in their stead. The tickets that such passes
+/// could take are therefore promised again only a step at a time.
+fn tickets_to_promise(sample: &LoadSample<'_>, no_shows: u64) -> u64 {
+    let claimed = no_shows.saturating_mul(sample.pass_tickets.into());
+    let step = ratio(sample.tickets.saturating_add(sample.free), STEP_SHARE, WHOLE).max(STEP_MIN);
+    sample.free.saturating_add(EXCESS_TICKETS).saturating_sub(claimed).max(step)
 }
 
 /// Returns `value * numerator / denominator`, rounded down.

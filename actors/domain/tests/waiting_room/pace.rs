@@ -514,3 +514,25 @@ fn leader_elected_during_a_halt_reserves_seats_for_admitted_visitors() {
     });
     assert_eq!(samples, Some(120_000 / SAMPLE_MS), "their time to choose");
 }
+
+/// Every fourth visitor is a bot that keeps its pass unused. The others buy two tickets after a minute.
+#[test]
+fn tickets_that_unused_passes_could_take_are_promised_again_in_steps() {
+    let mut pacer = AdmissionPacer::new(AdmissionLimits::default());
+    let mut sample =
+        LoadSample { waiting: 1_000_000, free: 20_000, pass_ttl_ms: 600_000, pass_tickets: 4, ..LoadSample::default() };
+    let (mut choosing, mut bots) = (VecDeque::new(), 0);
+    while 4 * bots < sample.free {
+        sample.at_ms += SAMPLE_MS;
+        let done = choosing.partition_point(|since_ms| since_ms + 60_000 <= sample.at_ms);
+        let used: Vec<u64> = choosing.drain(..done).collect();
+        sample.uses += done as u64;
+        (sample.tickets, sample.free) = (2 * sample.uses, 20_000 - 2 * sample.uses);
+        sample.active = choosing.len() as u64 + bots;
+        let up_to = pacer.sample(&LoadSample { used: &used, let_in_lately: sample.released, ..sample });
+        choosing.extend((sample.released..up_to).filter(|number| number % 4 > 0).map(|_| sample.at_ms));
+        (sample.released, bots) = (up_to, up_to.div_ceil(4));
+    }
+    // The bots can take all that is left, so those who are choosing find nothing. In one step, they would be 6,000.
+    assert!(choosing.len() <= 3_000, "{} of {sample:?}", choosing.len());
+}

@@ -33,6 +33,8 @@ fn default_room_leaves_most_tickets_to_fans_and_excludes_fewer_than_high_demand(
     let tally = run_once(&CROWD, "defaults", Tactic::AtOnce);
     // 1,100 touts want four tickets each; some 3,450 fans sign in and stay, and want 2.45 each.
     assert!((0.3..0.4).contains(&tally.touts_share()), "{tally:?}");
+    let lying_low = run_once(&CROWD, "defaults", Tactic::LieLow);
+    assert!(lying_low.touts_share() < 0.4, "{lying_low:?}");
     let strict = run_once(&CROWD, "high demand", Tactic::AtOnce);
     assert!(tally.excluded + tally.slowed <= strict.excluded, "{tally:?}, {strict:?}");
     assert!(tally.fan_share(tally.found_no_seats) < 0.02, "{tally:?}");
