@@ -23,6 +23,7 @@ pub struct Extensions {
     pub corrections: Arc<crate::corrections::Corrections>,
     pub invoices: Arc<crate::invoicing::FiledInvoices>,
     pub waitlist: crate::waitlist::Waitlist,
+    pub resale_turns: crate::waitlist::ResaleTurns,
     pub moved: crate::reseating::MovedOrders,
     pub imports: Arc<crate::import::History>,
     pub checkout_terms: Arc<crate::sale::checkout_terms::CheckoutTerms>,
@@ -81,7 +82,7 @@ stored!(Extensions:
     directory_entry
     erased_buyers
     kept_numbers
-    [823: 1 clock_offsets, 2 public_numbers]
+    [823: 1 clock_offsets, 2 public_numbers, 9 resale_turns]
     references
     sellers
     referrals

@@ -164,6 +164,8 @@ features! {
     5 ResalesWithinLimit "Resales that a buyer starts at the same time cannot exceed the ticket limit.";
     5 FairRooms "A new waiting room has a slow lane, one limit for each inbox, and aliases in its evidence.";
     5 BuyersAcrossEvents "A buyer's limits count merged addresses together, and a shared code's in all its events.";
+    5 ResaleTurns "A new resale offer is reserved for those on the waiting list or in the queue, one after another.";
+    5 KeptPasses "A waiting room's passes do not expire while a node sheds the calls that their visitors need.";
     5 NamedVisitors "With high demand, every partner's visitors give their names, and buy only for those people.";
     5 QueueQuotas "A waiting room refuses a channel whose quota is zero, and admits only for what its visitors' quotas allow.";
     5 CardPlaces "A yearly card takes a place when it enters, and that of a new membership needs one.";

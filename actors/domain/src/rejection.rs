@@ -220,7 +220,7 @@ rejections! {
     79 NotOnOffer
         Conflict Never "the ticket is not offered for resale at this price";
     80 OfferTaken
-        Conflict Later "a buyer is paying for the ticket";
+        Conflict Later "a buyer is paying for the ticket, or it is reserved for somebody who waits";
     81 AlreadyNamed
         Conflict Never "the ticket already has another holder, or the order already has another referral \
              code";

@@ -6,6 +6,7 @@
 //!
 //! The list has no personal data. A party's contact is in the vault, as that of a waitlisted visitor.
 
+mod resale;
 mod reserve;
 
 use std::sync::Arc;
@@ -17,6 +18,10 @@ use crate::sale::Sale;
 use crate::vault::VaultEntry;
 use crate::violation::InvariantReporter;
 
+pub use resale::{ResaleTurn, ResaleTurns};
+
+/// The time that somebody who is notified of tickets has before the next is.
+pub(crate) const HEAD_START_MS: u64 = 30 * 60 * 1000;
 pub const RESERVE_MS_MAX: u64 = 7 * 24 * 3_600_000;
 pub(crate) const PARTIES_MAX: usize = 20_000;
 
@@ -108,6 +113,7 @@ impl Sale {
     }
 
     pub(crate) fn clear_waitlist(&mut self) {
+        self.extensions.resale_turns = ResaleTurns::default();
         for party in core::mem::take(&mut self.extensions.waitlist).parties() {
             self.vault.remove_visitor(party.visitor);
         }

@@ -129,6 +129,10 @@ pub enum OutboxTopic {
     AvailableAgain {
         until_ms: u64,
     },
+    /// A resale offer is reserved for a visitor until this time.
+    ResaleReserved {
+        until_ms: u64,
+    },
     /// A visitor has a place on the waiting list.
     WaitlistJoined,
     /// The order has no number yet, so the subject is `u32::MAX`. Its ID is in bytes to keep all entries small.
@@ -214,7 +218,7 @@ stored!(OutboxTopic: 1 Placed, 2 Addressed { paper invoice }, 3 Reissued, 20 Cod
     7 EventCancelled, 8 Reminder, 9 Posting, 10 Reversed { number },
     12 Given { place generation }, 13 GiftMoved { place }, 14 GiftCancelled { place }, 15 Admitted { until_ms },
     16 AvailableAgain { until_ms }, 18 Invoiced { number }, 22 GiftPassedOn { place contact },
-    23 HolderNamed { place }, 30 SlowPayment { order stage };
+    23 HolderNamed { place }, 27 ResaleReserved { until_ms }, 30 SlowPayment { order stage };
     write
         Self::RenewalInvited => Self::HolderNamed { place: 0xffff },
         Self::PassShortened => Self::HolderNamed { place: 0xfffe },

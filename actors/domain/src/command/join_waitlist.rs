@@ -14,8 +14,8 @@ use crate::ids::{ChannelId, PartnerId};
 use crate::rejection::{Phase, Rejection};
 use crate::sale::Sale;
 use crate::vault::{Envelope, Origin};
+use crate::waitlist::HEAD_START_MS;
 
-const HEAD_START_MS: u64 = 30 * 60 * 1000;
 /// The oldest entries that one round considers.
 const ROUND_MAX: usize = 2_000;
 /// The most entries examined when looking for an earlier subscription, or counting resale offers.
@@ -117,7 +117,7 @@ impl Sale {
     fn resale_count(&self, channel: ChannelId, now_ms: u64) -> u32 {
         let offered = self.tickets_indexed_under(TicketIndexKey::Offered, Default::default()).take(SEARCH_MAX);
         let tickets = offered
-            .filter(|number| !self.has_pending_resale(*number, now_ms))
+            .filter(|number| !self.has_pending_resale(*number, now_ms) && self.resale_turn(*number).is_none())
             .filter_map(|number| self.ticket(number).ok());
         tickets.filter(|ticket| self.check_resellable(ticket, Some(channel), now_ms).is_ok()).count() as u32
     }

@@ -197,6 +197,10 @@ impl Sale {
                     record.profit = record.profit.saturating_add(profit)
                 });
                 let seller = old.order.id;
+                for ticket in &old.tickets {
+                    self.end_resale_turns(ticket.number);
+                    self.count_resale(partner, owner.buyer);
+                }
                 self.apply_removal(old, 0, changes);
                 self.record_resale(seller, profit);
                 let tally = &mut self.after_sale.header.tally;

@@ -26,6 +26,10 @@ impl Sale {
         self.after_sale.ticket_records.update(ticket.number, |record| record.offer = offer);
         let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
         self.reissue(&ticket, cause);
+        match price {
+            Some(_) => self.start_resale_turns(ticket.number),
+            None => self.end_resale_turns(ticket.number),
+        }
         no_seats()
     }
 
@@ -155,7 +159,7 @@ impl Sale {
         Ok((priced, paid))
     }
 
-    pub(super) fn is_on_resale(&self, ticket: TicketNumber) -> bool {
+    pub(crate) fn is_on_resale(&self, ticket: TicketNumber) -> bool {
         self.ticket_record(ticket).is_some_and(|record| record.offer.is_some())
     }
 

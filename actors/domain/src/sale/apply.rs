@@ -95,6 +95,9 @@ impl Sale {
         if !self.extensions.waitlist.is_empty() {
             self.serve_waitlist(changes);
         }
+        if self.extensions.resale_turns.due_ms.is_some_and(|due_ms| due_ms <= self.now_ms) {
+            self.pass_resale_turns_on();
+        }
         if self.extensions.gift_cards.is_some() {
             self.release_gift_cards(first_change, changes);
         }
@@ -108,6 +111,7 @@ impl Sale {
         let due_ms = hold_ms.min(self.opening_due_ms().unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.shares.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.waitlist.due_ms.unwrap_or(u64::MAX));
+        let due_ms = due_ms.min(self.extensions.resale_turns.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.extensions.renewals.due_ms.unwrap_or(u64::MAX));
         let due_ms = due_ms.min(self.gift_cards_due_ms());
         match &self.room {

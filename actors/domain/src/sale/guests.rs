@@ -27,7 +27,8 @@ impl OutboxTopic {
 
     /// Returns whether the entry's subject is the number of a visitor.
     pub fn is_for_visitor(self) -> bool {
-        matches!(self, OutboxTopic::Admitted { .. } | OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined)
+        use OutboxTopic::{Admitted, AvailableAgain, ResaleReserved, WaitlistJoined};
+        matches!(self, Admitted { .. } | AvailableAgain { .. } | ResaleReserved { .. } | WaitlistJoined)
     }
 }
 
@@ -37,7 +38,9 @@ impl Sale {
         let order = entry.subject;
         let ticket = |place| self.ticket(TicketNumber { order, place }).ok();
         let place = match entry.topic {
-            OutboxTopic::Admitted { until_ms } | OutboxTopic::AvailableAgain { until_ms } => {
+            OutboxTopic::Admitted { until_ms }
+            | OutboxTopic::AvailableAgain { until_ms }
+            | OutboxTopic::ResaleReserved { until_ms } => {
                 let contact = self.vault.visitor(entry.subject);
                 return contact.filter(|_| self.now_ms < until_ms);
             }

@@ -192,6 +192,11 @@ impl Seating {
         }
     }
 
+    /// Returns the tickets that count against a buyer's limit, or 0 if the event has none.
+    pub(crate) fn tickets_of_buyer(&self, partner: PartnerId, buyer: BuyerId) -> u32 {
+        self.usage.of_buyer(partner, buyer)
+    }
+
     /// Checks that a visitor of a fair room gets no more than `pass_tickets` in all their turns together. The rules'
     /// `buyer_limit` replaces this limit.
     #[inline]

@@ -172,6 +172,19 @@ impl Lane {
             .saturating_add(skipped as u32)
     }
 
+    /// Returns the places of the next `limit` waiting visitors from `first` on, each with the visitor's number.
+    pub(super) fn waiting_from(&self, first: u32, limit: usize) -> impl Iterator<Item = (u32, u32)> {
+        let later = |places: &VecDeque<u32>| {
+            Vec::from_iter(places.range(places.partition_point(|place| *place < first)..).take(limit).copied())
+        };
+        let mut skipped = Vec::from_iter(self.skipped.values().flat_map(later));
+        skipped.sort_unstable();
+        let unreached =
+            (self.cursor.max(first)..self.members.len()).filter(move |place| !self.dropped.contains(*place));
+        let places = skipped.into_iter().chain(unreached).take(limit);
+        places.map_while(move |place| Some((place, self.members.number(self.shuffle?.rank(place))?)))
+    }
+
     /// Estimates how many visitors this lane admits before one in `other` who has `ahead` people in front of them.
     pub(super) fn admitted_before(&self, other: &Lane, ahead: u32) -> u32 {
         // The visitor is admitted after `ahead + 1/2` turns of `other`, because turns are spread evenly. Meanwhile,

@@ -2,7 +2,7 @@
 
 use crate::ids::{PartnerId, VisitorId};
 use crate::waiting_room::visitors::Visitor;
-use crate::waiting_room::{Refusal, VisitorPhase, WaitingRoom};
+use crate::waiting_room::{Refusal, SKIPS_MAX, VisitorPhase, WaitingRoom};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub struct Status {
@@ -71,6 +71,25 @@ impl WaitingRoom {
             party: entry.party,
             turn,
         })
+    }
+
+    /// Returns the waiting visitor who would be admitted first, among those that `accepts` by their number, partner, key
+    /// and party size. Each lane is searched from its entry in `next_places`, which then moves past the result.
+    pub(crate) fn next_waiting(
+        &self,
+        next_places: &mut Vec<u32>,
+        accepts: impl Fn(u32, PartnerId, VisitorId, u8) -> bool,
+    ) -> Option<(VisitorId, Status)> {
+        next_places.resize(self.lanes.len(), 0);
+        let firsts = self.lanes.iter().zip(next_places.iter()).filter_map(|(lane, first)| {
+            lane.waiting_from(*first, SKIPS_MAX as usize).find_map(|(place, number)| {
+                let entry = self.visitors.get(number).filter(|it| accepts(number, it.partner, it.id(), it.party))?;
+                Some((self.total_ahead(entry.lane, lane.ahead_of(place)), place, entry))
+            })
+        });
+        let (_, place, entry) = firsts.min_by_key(|(before, ..)| *before)?;
+        *next_places.get_mut(usize::from(entry.lane))? = place.saturating_add(1);
+        Some((entry.id(), self.status(entry.id(), entry.partner)?))
     }
 
     fn waiting_state(&self, number: u32, entry: &Visitor) -> QueueState {

@@ -116,13 +116,16 @@ impl Sale {
         self.extensions.waitlist = Waitlist { waiting, reserved, due_ms };
     }
 
-    /// Returns the event's setting, but at most half the time that is left to sell the tickets, so that they can still
-    /// pass on. A party always has the time of an ordinary hold, unless the setting is shorter.
     fn reservation_ms(&self, party: &Party, section: u16) -> u64 {
         let set_ms = self.options().waitlist_reserve_ms.unwrap_or(party.reserve_ms);
+        self.turn_ms(set_ms, self.seating.default_ttl_ms(party.channel).into(), section)
+    }
+
+    /// Returns `set_ms`, but at most half the time that is left to sell the tickets, so that they can still pass on.
+    /// That never makes it less than `hold_ms`, the time of an ordinary purchase.
+    pub(super) fn turn_ms(&self, set_ms: u64, hold_ms: u64, section: u16) -> u64 {
         let ends = [self.section_starts_ms(section), self.scheduled_close_ms().unwrap_or(0)];
         let left_ms = ends.into_iter().filter_map(|at_ms| at_ms.checked_sub(self.now_ms)).min();
-        let hold_ms = u64::from(self.seating.default_ttl_ms(party.channel));
         set_ms.min((left_ms.unwrap_or(u64::MAX) >> 1).max(hold_ms))
     }
 

@@ -1,10 +1,12 @@
 //! Tests the waiting list that reserves tickets.
 
+use onsale_domain::after_sale::Deal;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::rules::SaleRules;
+use onsale_domain::ticket::TicketNumber;
 use onsale_domain::waitlist::Wanted;
 
 use crate::policy::railway::train;
@@ -67,6 +69,34 @@ fn tickets_that_come_back_by_any_route_are_reserved_before_the_next_command() {
         assert!(event.total(order) > 0);
         assert_eq!(event.sale.vault().live_count(), 0);
     }
+}
+
+#[test]
+fn resale_offer_goes_down_the_list_before_anybody_can_buy_it() {
+    const TURN_MS: u64 = 1_800_000;
+    let mut event = two_seats();
+    event.set_policy(&format!("transfer = 'free'\n{POLICY}")).unwrap();
+    let order = event.buy(&[BasketItem::Split(2)]).unwrap();
+    let [ada, bob] = [("Ada", 2), ("Bob", 1)].map(|(inbox, tickets)| join(&mut event, inbox, tickets).unwrap().0);
+    let buy = |event: &mut TestEvent, buyer, place| {
+        event.buyer = buyer;
+        event.deal(Deal::Resale { ticket: TicketNumber { order: 0, place }, price: 100 }, None).err()
+    };
+    let waiting = |event: &TestEvent| Vec::from_iter(event.sale.waitlist_places().map(|it| it.party.wanted.tickets));
+    let taken = Some(Rejection::OfferTaken);
+
+    // Ada lets her turn pass and keeps her place. Bob buys, and waits for nothing more.
+    event.run(Service::OfferTicket { order, place: 0, price: Some(100) });
+    assert_eq!([buy(&mut event, 99, 0), buy(&mut event, bob, 0)], [taken; 2]);
+    event.now_ms += TURN_MS;
+    assert_eq!([buy(&mut event, 99, 0), buy(&mut event, ada, 0)], [taken; 2]);
+    assert_eq!((buy(&mut event, bob, 0), waiting(&event)), (None, vec![2]));
+
+    event.run(Service::OfferTicket { order, place: 1, price: Some(100) });
+    event.now_ms += TURN_MS - 1;
+    assert_eq!(buy(&mut event, 99, 1), taken);
+    event.now_ms += 1;
+    assert_eq!((buy(&mut event, 99, 1), waiting(&event)), (None, vec![2]));
 }
 
 #[test]

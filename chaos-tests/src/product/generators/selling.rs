@@ -231,7 +231,10 @@ fn resell(d: &Draw<'_>) -> Option<()> {
     let (offered, price) = (d.ticket()?, 2_500);
     let ticket = offered.number;
     d.send(Service::OfferTicket { order: offered.order, place: ticket.place, price: Some(price) })?;
-    make_deal(d, HoldId(d.id()), Deal::Resale { ticket, price })
+    // The deal's buyer is named after its hold. A party of the waiting list may get the first turn at the offer.
+    let parties = d.sale.waitlist_places().map(|it| HoldId(it.party.buyer.0));
+    let hold = d.pick(parties).filter(|_| d.one_in(2)).unwrap_or_else(|| HoldId(d.id()));
+    make_deal(d, hold, Deal::Resale { ticket, price })
 }
 
 fn spend_voucher(d: &Draw<'_>) -> Option<()> {

@@ -94,17 +94,22 @@ fn quote_return(
 fn list_offers(
     sale: &Sale,
     message: pb::ListOffersRequest,
-    ReaderIdentity { channel, .. }: ReaderIdentity,
+    ReaderIdentity { partner, channel, .. }: ReaderIdentity,
     now_ms: u64,
 ) -> Result<pb::ListOffersResponse, Status> {
     let mut violations = Violations::default();
     let from = if message.from.is_empty() { TicketNumber::default() } else { violations.ticket("from", &message.from) };
+    let buyer = (!message.buyer.is_empty()).then(|| violations.buyer("buyer", &message.buyer));
     violations.finish(()).map_err(status::bad_request)?;
-    let mut numbers = sale.tickets_indexed_under(TicketIndexKey::Offered, from);
+    let mut numbers: Box<dyn Iterator<Item = TicketNumber> + '_> = match buyer {
+        Some(key) => Box::new(sale.resale_turns_of(partner, onsale_domain::ids::BuyerId(key))),
+        None => Box::new(sale.tickets_indexed_under(TicketIndexKey::Offered, from)),
+    };
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {
         let ticket = sale.ticket(number).ok()?;
         sale.check_resellable(&ticket, Some(channel), now_ms).ok()?;
         let price = sale.ticket_record(number)?.offer?.price;
+        let turn = sale.resale_turn(number);
         Some(pb::Offer {
             ticket: TicketId::short(number),
             ticket_type: sale.ticket_class(&ticket).kind.to_owned(),
@@ -112,7 +117,8 @@ fn list_offers(
             trip: (ticket.trip).and_then(|trip| crate::inventory::trip_message(sale, trip)),
             price,
             total: sale.resale_total(&ticket, price).unwrap_or(price),
-            is_taken: sale.has_pending_resale(number, now_ms),
+            is_taken: sale.has_pending_resale(number, now_ms) || turn.is_some() && buyer.is_none(),
+            reserved_until_ms: turn.map_or(0, |turn| turn.until_ms),
         })
     });
     Ok(pb::ListOffersResponse {

@@ -51,6 +51,7 @@ mod proof_of_work;
 mod questions;
 mod queue;
 mod repeats;
+mod resale_turn;
 mod response;
 mod revocations;
 mod routes;

@@ -317,3 +317,21 @@ pub(crate) fn coach<'a>(section: &'a str, from_stop: &str) -> &'a str {
 pub(crate) fn is_lapsed_transfer(payment: &api::Payment) -> bool {
     payment.state() == api::PaymentState::Closing && payment.transfer.as_ref().is_some_and(|it| it.received == 0)
 }
+
+/// Returns the name of a seat, with the whole trip if it has one.
+pub(crate) fn seat_name(
+    cx: &Context,
+    event: &api::Event,
+    plan: &crate::plan::Plan,
+    trip: Option<&(String, String)>,
+    (section, seat): (u32, u32),
+) -> String {
+    let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
+    let leg = plan.map.sections.get(section as usize);
+    let (Some((from, to)), Some(leg)) = (trip, leg) else {
+        return name;
+    };
+    // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
+    let whole = format!("{} ({from} – {to})", coach(&leg.name, from));
+    name.replace(&cx.section(event, &leg.name), &cx.section(event, &whole))
+}

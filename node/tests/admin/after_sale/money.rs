@@ -44,7 +44,7 @@ fn ledger_matches_provider_after_refunds_disputes_and_cancellation() {
     };
     rpc!(sale, AfterSale.offer_ticket, offer).unwrap();
     assert_eq!(sale.block_on(sale.shop.tickets(&resold))[1].code, "");
-    let all = pb::ListOffersRequest { event_id: sale.event, from: String::new() };
+    let all = pb::ListOffersRequest { event_id: sale.event, ..Default::default() };
     let mut offers = rpc!(sale, AfterSale.list_offers, all).unwrap().offers;
     let pb::Offer { ticket, price, .. } = offers.remove(0);
     let resale = pb::make_deal_request::Deal::Resale(pb::Resale { ticket, price, ..Default::default() });

@@ -32,7 +32,7 @@ fn offers_end_with_the_event_and_orders_include_the_premium() {
     // Moves the event's start, or removes it if `start` is empty, and lists the resale offers.
     let offers_with_start = |start: &str| {
         sale.ctl(&format!("events change EVENT --starts-at={start}"));
-        let list = pb::ListOffersRequest { event_id, from: String::new() };
+        let list = pb::ListOffersRequest { event_id, ..Default::default() };
         rpc!(sale, AfterSale.list_offers, list).unwrap().offers
     };
     assert_eq!(offers_with_start("2020-01-01T20:00:00Z"), []);

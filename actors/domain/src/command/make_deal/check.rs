@@ -262,7 +262,9 @@ impl Sale {
     ) -> Result<CheckedDeal, Rejection> {
         let offer = self.ticket_record(number).and_then(|record| record.offer);
         let offer = offer.filter(|offer| offer.price == asking).ok_or(Rejection::NotOnOffer)?;
-        if offer.taker != Some(order) && self.has_pending_resale(number, now_ms) {
+        let is_others_turn =
+            self.resale_turn(number).is_some_and(|turn| (turn.partner, turn.buyer) != (owner.partner, owner.buyer));
+        if offer.taker != Some(order) && (is_others_turn || self.has_pending_resale(number, now_ms)) {
             return Err(Rejection::OfferTaken);
         }
         // The place is sold already, so only the buyer's limit counts, and no quota.

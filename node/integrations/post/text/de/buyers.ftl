@@ -147,6 +147,11 @@ email-waiting_list_reserved-title = Tickets für Sie reserviert
 email-waiting_list_reserved-text = Tickets für { $event } sind bis { $time } für Sie reserviert.
 email-waiting_list_reserved-more = Wenn Sie sie bis dahin nicht kaufen, gehen sie an andere, und Sie werden von der Warteliste gestrichen. Wer diesen Link hat, kann sie kaufen oder ablehnen.
 email-waiting_list_reserved-button = Kaufen oder ablehnen
+
+email-resale_reserved-title = Ein Ticket aus dem Weiterverkauf ist für Sie reserviert
+email-resale_reserved-text = Ein Ticket für { $event } wird zum Weiterverkauf angeboten. Bis { $time } können nur Sie es kaufen.
+email-resale_reserved-more = Wenn Sie es nicht kaufen, geht es an andere, und Sie behalten Ihren Platz in der Reihe.
+email-resale_reserved-button = Angebot ansehen
 email-new_date-title = Neuer Termin
 email-new_date-text = Für { $event } gibt es einen neuen Termin: { $to }. Ihre Tickets bleiben gültig.
 email-new_venue-title = Neuer Veranstaltungsort

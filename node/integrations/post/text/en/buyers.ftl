@@ -189,6 +189,11 @@ email-waiting_list_reserved-text = Tickets for { $event } are reserved for you u
 email-waiting_list_reserved-more = If you do not buy them by then, they pass on and you leave the waiting list. Anybody with this link can buy or decline them.
 email-waiting_list_reserved-button = Buy or decline
 
+email-resale_reserved-title = A resale ticket is reserved for you
+email-resale_reserved-text = A ticket for { $event } is offered for resale. Until { $time }, only you can buy it.
+email-resale_reserved-more = If you do not buy it, it passes on, and you keep your place in line.
+email-resale_reserved-button = View the offer
+
 email-new_date-title = New date
 email-new_date-text = { $event } has moved to { $to }. Your tickets remain valid.
 

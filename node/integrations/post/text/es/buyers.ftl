@@ -147,6 +147,11 @@ email-waiting_list_reserved-title = Entradas reservadas para usted
 email-waiting_list_reserved-text = Tiene entradas reservadas para { $event } hasta el { $time }.
 email-waiting_list_reserved-more = Si no las compra a tiempo, pasarán a otra persona y usted saldrá de la lista de espera. Cualquiera que tenga este enlace puede comprarlas o rechazarlas.
 email-waiting_list_reserved-button = Comprar o rechazar
+
+email-resale_reserved-title = Tiene reservada una entrada de reventa
+email-resale_reserved-text = Se ofrece en reventa una entrada para { $event }. Hasta el { $time }, solo usted puede comprarla.
+email-resale_reserved-more = Si no la compra, pasará a otra persona y usted conservará su puesto.
+email-resale_reserved-button = Ver la oferta
 email-new_date-title = Nueva fecha
 email-new_date-text = { $event } pasa al { $to }. Sus entradas siguen siendo válidas.
 email-new_venue-title = Nuevo recinto

@@ -188,6 +188,11 @@ email-waiting_list_reserved-text = Des billets pour { $event } vous sont réserv
 email-waiting_list_reserved-more = Si vous ne les achetez pas d'ici là, ils seront proposés à d'autres et vous quitterez la liste d'attente. Quiconque détient ce lien peut les acheter ou les refuser.
 email-waiting_list_reserved-button = Acheter ou refuser
 
+email-resale_reserved-title = Un billet en revente vous est réservé
+email-resale_reserved-text = Un billet pour { $event } est proposé à la revente. Il vous est réservé jusqu'au { $time }.
+email-resale_reserved-more = Si vous ne l'achetez pas, il sera proposé à d'autres et vous garderez votre place dans la file.
+email-resale_reserved-button = Voir l'offre
+
 email-new_date-title = Nouvelle date
 email-new_date-text = Nouvelle date pour { $event } : { $to }. Vos billets restent valables.
 

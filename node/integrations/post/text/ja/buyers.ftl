@@ -147,6 +147,11 @@ email-waiting_list_reserved-title = チケットを確保しました
 email-waiting_list_reserved-text = 「{ $event }」のチケットを{ $time }まで確保しております。
 email-waiting_list_reserved-more = 期限までにご購入がない場合は次の方にご案内し、キャンセル待ちの登録は解除されます。このリンクがあれば、どなたでも購入・辞退ができますのでご注意ください。
 email-waiting_list_reserved-button = 購入する・辞退する
+
+email-resale_reserved-title = リセールチケットを確保しました
+email-resale_reserved-text = 「{ $event }」のチケットがリセールに出品されました。{ $time }まではお客様のみご購入いただけます。
+email-resale_reserved-more = ご購入がない場合は次の方にご案内します。お客様の順番は変わりません。
+email-resale_reserved-button = 出品を見る
 email-new_date-title = 日程変更のお知らせ
 email-new_date-text = 「{ $event }」は{ $to }に変更となりました。お手持ちのチケットはそのまま有効です。
 email-new_venue-title = 会場変更のお知らせ

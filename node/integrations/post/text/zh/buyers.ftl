@@ -186,6 +186,11 @@ email-waiting_list_reserved-text = 已为您预留“{ $event }”门票，保�
 email-waiting_list_reserved-more = 逾期未购买，门票将顺延给他人，您的候补随之结束。持有此链接的人均可购买或放弃这些门票。
 email-waiting_list_reserved-button = 购买或放弃
 
+email-resale_reserved-title = 已为您预留一张转售票
+email-resale_reserved-text = “{ $event }”有一张门票正在转售。{ $time } 之前仅限您购买。
+email-resale_reserved-more = 如不购买，该票将顺延给他人，您的排位不变。
+email-resale_reserved-button = 查看转售票
+
 email-new_date-title = 活动改期
 email-new_date-text = “{ $event }”已改至 { $to }，您的门票仍然有效。
 

@@ -9,9 +9,9 @@ use super::new_places::{NewPlaces, Proposal};
 use super::other_date::{self, HeldChoice, choice_url};
 use super::{OrderChange, quoted_amount, reservation, totals};
 use crate::offer::{self, Sale};
-use crate::order_link::coach;
+use crate::order_link::seat_name;
 use crate::picker::Choice;
-use crate::plan::{Plan, plan};
+use crate::plan::plan;
 use crate::prelude::*;
 use crate::queue::Gate;
 use crate::sign_in;
@@ -216,23 +216,6 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
         ul.list { @for seat in proposal.seats.iter().take(proposal.places.len()) { li { (ui::icon("ticket")) b.grow { (name(*seat)) } } } }
     };
     Ok(quote_form(change, sale, &proposal.places, tickets, &quote))
-}
-
-pub(super) fn seat_name(
-    cx: &Context,
-    event: &api::Event,
-    plan: &Plan,
-    trip: Option<&(String, String)>,
-    (section, seat): (u32, u32),
-) -> String {
-    let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
-    let leg = plan.map.sections.get(section as usize);
-    let (Some((from, to)), Some(leg)) = (trip, leg) else {
-        return name;
-    };
-    // On a trip, a section is one coach on one leg. Show the coach and the whole trip instead.
-    let whole = format!("{} ({from} – {to})", coach(&leg.name, from));
-    name.replace(&cx.section(event, &leg.name), &cx.section(event, &whole))
 }
 
 /// Renders the old tickets at `places`, and the form that exchanges them for `tickets` of `sale`.

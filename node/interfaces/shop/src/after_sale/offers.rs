@@ -1,13 +1,15 @@
-//! Lists an event's resale offers, and sells one. An offer is *taken* while another buyer is paying for it.
+//! Lists an event's resale offers, and sells one. An offer is *taken* while another buyer is paying for it,
+//! or has a `turn` at it.
 
 use super::deal::{self, Purchase};
 use super::{Person, quoted_amount, totals};
 use crate::offer::{self, Sale};
 use crate::order_link::OrderLink;
-use crate::plan::{Plan, plan};
+use crate::plan::plan;
 use crate::prelude::*;
 use crate::questions::{Answers, AskedTicket, Questionnaire};
 use crate::queue::{self, Gate};
+use crate::resale_turn::{self as turn, label};
 use crate::{consents, sign_in, terms};
 
 /// A started payment blocks its offer for ten minutes. The limit is for each client and event.
@@ -21,7 +23,7 @@ pub async fn list(cx: Context) -> Reply {
     let (sale, plan) = (offer::from_path(&cx).await?, plan(&cx, event_id).await?);
     let (mut pages, mut cursor) = (Vec::new(), String::new());
     while pages.is_empty() || !cursor.is_empty() && pages.len() < READS_MAX {
-        let request = api::ListOffersRequest { event_id, from: cursor };
+        let request = api::ListOffersRequest { event_id, from: cursor, ..Default::default() };
         let page = cx.cached(request, 1).await?;
         cursor = page.next.clone();
         pages.push(page);
@@ -58,26 +60,6 @@ pub async fn list(cx: Context) -> Reply {
     Page::new(&cx, title).event(event_id).narrow().show(body).await
 }
 
-fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) -> Markup {
-    let (run, event) = (offer.seat.unwrap_or_default(), &sale.event);
-    let trip = offer.trip.clone().map(|it| (it.from_stop, it.to_stop));
-    let seat = api::SeatRef { section: run.section, seat: run.first };
-    html! {
-        span.grow {
-            b { (super::exchange::seat_name(cx, event, plan, trip.as_ref(), (run.section, run.first))) } br;
-            span.small.muted {
-                (sale.type_name(cx, &offer.ticket_type))
-                @if let Some((_, seat)) = plan.seat(seat) {
-                    @if seat.accessible { " · " (cx.t("seats.wheelchair")) }
-                    @if seat.companion { " · " (cx.t("seats.companion")) }
-                    @if seat.restricted_view { " · " (cx.t("seats.restricted_view")) }
-                }
-                @if offer.is_taken { " · " (cx.t("after.offers.taken")) }
-            }
-        }
-    }
-}
-
 /// Returns whether a buyer would overtake people in the queue. A sold-out waiting room admits nobody, so it is ignored.
 async fn must_queue(cx: &Context, event_id: u64) -> Result<bool, Error> {
     let room = queue::room(cx, event_id).await?;
@@ -91,7 +73,9 @@ pub async fn page(cx: Context) -> Reply {
     let person = Person { cx: &cx, offer: &sale.offer };
     // A buyer who has already started this purchase is offered to resume it, and need not queue again.
     let resumption = deal::resume_card(&cx).await;
+    let own = own_turn(&cx, event_id).await?;
     if resumption.is_none()
+        && own.is_none()
         && must_queue(&cx, event_id).await?
         && let Gate::Queue(path) = queue::gate(&cx, event_id).await?
     {
@@ -99,12 +83,13 @@ pub async fn page(cx: Context) -> Reply {
     }
     let mut error = None;
     if cx.is_post() && resumption.is_none() {
-        match buy(&cx, &sale, &person).await {
+        match buy(&cx, &sale, &person, own.is_some()).await {
             Ok(response) => return Ok(response),
             Err(failure) => error = Some(cx.form_error_message(failure)?),
         }
     }
-    let main = if let Some(resumption) = resumption { resumption } else { form(&cx, &sale, &person).await? };
+    let main =
+        if let Some(resumption) = resumption { resumption } else { form(&cx, &sale, &person, own.as_ref()).await? };
     let title = cx.t("after.offers.checkout");
     let body = html! {
         h1 { (title) }
@@ -116,15 +101,23 @@ pub async fn page(cx: Context) -> Reply {
     Page::new(&cx, title).event(event_id).narrow().status(if error.is_some() { 422 } else { 200 }).show(body).await
 }
 
-async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, Error> {
+/// Returns the page's offer if it is reserved for this visitor.
+async fn own_turn(cx: &Context, event_id: u64) -> Result<Option<api::Offer>, Error> {
+    let Some(buyer) = turn::buyer(cx, event_id) else {
+        return Ok(None);
+    };
+    Ok(turn::offers(cx, event_id, buyer).await?.into_iter().find(|offer| offer.ticket == cx.param("ticket")))
+}
+
+async fn form(cx: &Context, sale: &Sale, person: &Person<'_>, own: Option<&api::Offer>) -> Result<Markup, Error> {
     let (event, event_id, ticket) = (&sale.event, sale.event.event_id, cx.param("ticket"));
     // Offers can only be listed, so start the list at this ticket and check the first entry.
-    let request = api::ListOffersRequest { event_id, from: ticket.into() };
+    let request = api::ListOffersRequest { event_id, from: ticket.into(), ..Default::default() };
     let page = match cx.cached(request, 1).await {
         Err(refusal) if refusal.is("BAD_REQUEST") => return Err(Error::NotFound),
         result => result?,
     };
-    let Some(offer) = page.offers.first().filter(|offer| offer.ticket == ticket) else {
+    let Some(offer) = own.or(page.offers.first()).filter(|offer| offer.ticket == ticket) else {
         return Ok(html! { @if !cx.is_post() { (ui::notice(Tone::Info, cx.explain(&Refusal::new("NOT_ON_OFFER")))) } });
     };
     let plan = plan(cx, event_id).await?;
@@ -142,6 +135,7 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>) -> Result<Markup, 
             (deal::fields(cx, sale, offer.total, 0))
         }
         (questionnaire(cx, sale, &offer.ticket_type, &answers).render(cx, |_| cx.is_post()))
+        @if own.is_some() { input type="hidden" name=(turn::FIELD) value=(cx.value(turn::FIELD)); }
         input type="hidden" name="type" value=(offer.ticket_type);
         section.card {
             h2 { (cx.t("checkout.summary")) }
@@ -181,7 +175,7 @@ fn questionnaire<'a>(cx: &Context, sale: &'a Sale, ticket_type: &str, answers: &
     }
 }
 
-async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
+async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>, has_turn: bool) -> Reply {
     let (mut contact, price) = (person.contact()?, quoted_amount(cx, "asking")?);
     let (answers, mut is_valid) = (Answers::read(cx, sale.event.event_id), true);
     let questions = questionnaire(cx, sale, cx.value("type"), &answers);
@@ -204,8 +198,9 @@ async fn buy(cx: &Context, sale: &Sale, person: &Person<'_>) -> Reply {
         subject: contact.subject.clone(),
     });
     // The ticket counts towards the same buyer limit as the visitor's others.
-    let buyer = match sale.event.waiting_room {
-        Some(_) => queue::buyer(cx, sale.event.event_id),
+    let buyer = match turn::buyer(cx, sale.event.event_id).filter(|_| has_turn) {
+        Some(buyer) => buyer,
+        None if sale.event.waiting_room.is_some() => queue::buyer(cx, sale.event.event_id),
         None => crate::buyer_key::for_purchase(cx, sale, cx.buyer(), &cx.idempotency_key("resale")),
     };
     let resale = api::Resale { ticket: cx.param("ticket").into(), price, buyer: Bytes::copy_from_slice(&buyer) };

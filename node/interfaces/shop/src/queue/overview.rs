@@ -119,7 +119,7 @@ impl Overview {
         }
     }
 
-    /// Links to the resale offers once the event has sold out. They can be bought without waiting for admission.
+    /// Links to the resale offers once the event has sold out. Those that are not reserved need no admission.
     pub(crate) async fn resale_link(&self, cx: &Context) -> Markup {
         let event = self.event();
         let is_shown = self.is_sold_out() && crate::browse::has_resale(cx, event).await;

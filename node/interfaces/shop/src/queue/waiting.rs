@@ -185,11 +185,17 @@ async fn show(cx: &Context, visit: &QueuedVisitor, error: Option<String>) -> Rep
     let (overview, event) = (&visit.overview, visit.overview.event());
     let is_waiting = visit.phase() == VisitorPhase::Waiting;
     let (title, card) = if is_waiting { (overview.state(cx).0, progress(cx, visit)) } else { outcome(cx, visit) };
+    // The link in the email about a resale offer asks for the exact status.
+    let resale = match visit.place {
+        Some(_) => crate::resale_turn::card(cx, &overview.sale, visit.entry.visitor).await,
+        None => Markup::default(),
+    };
     let body = html! {
         (ui::event_header(cx, event))
         @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
         @if cx.has("unsaved") { (ui::notice(Tone::Warning, cx.t("queue.notify.unsaved"))) }
         (overview.announcement(cx))
+        (resale)
         (card)
         @if is_waiting {
             (fairness_notices(cx, visit))

@@ -32,6 +32,7 @@ pub async fn page(cx: Context) -> Reply {
         }
     }
     let mut event = api::Event::clone(&sale.event);
+    let resale = crate::resale_turn::card(&cx, &sale, hold).await;
     let (title, body) = match place {
         Some(place) if place.reserved_until_ms > 0 && !event.cancelled => {
             let request = api::GetHoldRequest { event_id, hold_id: place.hold_id, name_seats: true };
@@ -50,6 +51,7 @@ pub async fn page(cx: Context) -> Reply {
     let body = html! {
         (ui::event_header(&cx, &event))
         @if let Some(error) = &error { (ui::notice(Tone::Danger, error)) }
+        (resale)
         section.card { h1 { (title) } (body) }
         p { a.button.quiet href=(cx.url(format!("/e/{event_id}"))) { (ui::icon("left")) (cx.t("queue.back")) } }
     };

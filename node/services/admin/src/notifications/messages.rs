@@ -318,7 +318,7 @@ impl Draft {
             (_, OutboxTopic::EventCancelled | OutboxTopic::GiftCancelled { .. }) => "event.cancelled",
             (_, OutboxTopic::Reminder) => "event.opening_soon",
             (_, OutboxTopic::Admitted { .. }) => "visitor.admitted",
-            (_, OutboxTopic::AvailableAgain { .. }) => "event.available_again",
+            (_, OutboxTopic::AvailableAgain { .. } | OutboxTopic::ResaleReserved { .. }) => "event.available_again",
             (_, OutboxTopic::Posting) => "books.posted",
         }
     }
@@ -354,7 +354,7 @@ fn link_target(sale: &Sale, entry: OutboxEntry, order: Option<OrderId>) -> LinkT
     let (order, gift) = match entry.topic {
         OutboxTopic::SlowPayment { order, .. } => (Some(OrderId(u128::from_be_bytes(order))), None),
         // The link to a place on the waiting list names its ID.
-        OutboxTopic::AvailableAgain { .. } | OutboxTopic::WaitlistJoined => {
+        OutboxTopic::AvailableAgain { .. } | OutboxTopic::ResaleReserved { .. } | OutboxTopic::WaitlistJoined => {
             let place = sale.waitlist_places().find(|it| it.party.visitor == entry.subject);
             (place.map(|it| OrderId(it.party.id.0)), None)
         }

@@ -159,9 +159,12 @@ impl Writer<'_> {
             Occasion::WaitlistReserved { until_ms } if !self.format.is_sms() => {
                 self.phrased("waiting_list_reserved", &[("time", &self.time(until_ms))])
             }
-            Occasion::WaitingList { until_ms } | Occasion::WaitlistReserved { until_ms } => {
-                NoticeKind::WaitingList { until: self.deadline(until_ms) }
+            Occasion::ResaleReserved { until_ms } if !self.format.is_sms() => {
+                self.phrased("resale_reserved", &[("time", &self.time(until_ms))])
             }
+            Occasion::WaitingList { until_ms }
+            | Occasion::WaitlistReserved { until_ms }
+            | Occasion::ResaleReserved { until_ms } => NoticeKind::WaitingList { until: self.deadline(until_ms) },
         }
     }
 

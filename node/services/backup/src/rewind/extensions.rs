@@ -59,6 +59,8 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         imports: _,
         // Undone, with its holds and contacts.
         waitlist: _,
+        // Undone with the offers.
+        resale_turns: _,
         // Undone. The rules for the settings that follow from these list them.
         series: _,
         directory_entry: _,
@@ -209,6 +211,7 @@ pub(crate) fn settings_of(last: Extensions) -> Extensions {
         moved: Default::default(),
         imports: Arc::default(),
         waitlist: Default::default(),
+        resale_turns: Default::default(),
         shares: last.shares,
         checkout_terms: Arc::default(),
         exchange_requests: Arc::default(),
@@ -252,6 +255,8 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         moved: _,
         // The current list is kept. It drops the parties whose holds became orders.
         waitlist: _,
+        // The current turns are kept, and each ends if its offer is gone.
+        resale_turns: _,
         memberships,
         season_cards,
         renewals,

@@ -91,6 +91,9 @@ pub enum Occasion {
     WaitlistReserved {
         until_ms: u64,
     },
+    ResaleReserved {
+        until_ms: u64,
+    },
     Moved,
     Cancelled,
     Reminder {
@@ -289,6 +292,7 @@ impl Facts {
                 (Occasion::Reminder { opens_at_ms }, None)
             }
             OutboxTopic::Admitted { until_ms } => (Occasion::YourTurn { until_ms }, None),
+            OutboxTopic::ResaleReserved { until_ms } => (Occasion::ResaleReserved { until_ms }, None),
             OutboxTopic::WaitlistJoined => (Occasion::WaitlistJoined, None),
             OutboxTopic::AvailableAgain { until_ms } if reservation.is_some() => {
                 (Occasion::WaitlistReserved { until_ms }, None)
