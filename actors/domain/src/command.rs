@@ -88,6 +88,7 @@ mod join_group;
 mod join_room;
 mod join_waitlist;
 mod join_with_names;
+mod keep_passes;
 mod lease_seats;
 mod leave_room;
 mod leave_series;

@@ -214,8 +214,7 @@ impl Running {
             config: config.shedding.clone(),
             shedder: Arc::clone(&shedder),
             breakers: breakers.clone(),
-            // The switch with which shedding pauses admission from waiting rooms.
-            admission: sales.halt_switch(),
+            sales: Arc::clone(&sales),
             cluster: cluster.clone(),
             wall: Arc::clone(&components.wall),
             metrics: ShedMetrics::new(&registry)?,

@@ -279,6 +279,9 @@ with_organiser_commands! {
             alias_secret: [u8; 32],
         }
         seasons: Ok(()), apply: sale.set_room_fairness(*is_fair, *scarce_pass_tickets, *alias_secret);
+    228 KeepPasses "keep_passes" Leader Neither Repeated Other 5 =>
+        { for_ms: u64 }
+        seasons: Ok(()), apply: sale.keep_passes(*for_ms);
     113 JoinWithNames "join_with_names" Partner Neither Repeated Join 3 =>
         { visitor: VisitorId, class: u8, holders: Vec<Arc<Envelope>> }
         seasons: Ok(()), apply: sale.join_with_names(request, *visitor, *class, holders);

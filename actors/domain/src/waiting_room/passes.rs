@@ -96,6 +96,27 @@ impl WaitingRoom {
         expiries.len().saturating_sub(earlier) as u64
     }
 
+    /// Makes every pass last for at least this much longer, up to half its lifetime. With more, it would look like a
+    /// recent admission.
+    pub(crate) fn keep_passes(&mut self, for_ms: u64, now_ms: u64) {
+        let until_ms = self.kept_until_ms(for_ms, now_ms);
+        for (ends_ms, number) in self.expiries.iter_mut().take_while(|(ends_ms, _)| *ends_ms < until_ms) {
+            *ends_ms = until_ms;
+            if let Some(pass) = self.passes.get_mut(number) {
+                pass.ends_ms = until_ms;
+            }
+        }
+    }
+
+    /// Returns whether `KeepPasses` would extend a pass.
+    pub fn has_pass_to_keep(&self, for_ms: u64, now_ms: u64) -> bool {
+        self.expiries.front().is_some_and(|(ends_ms, _)| *ends_ms < self.kept_until_ms(for_ms, now_ms))
+    }
+
+    fn kept_until_ms(&self, for_ms: u64, now_ms: u64) -> u64 {
+        now_ms.saturating_add(for_ms.min(u64::from(self.plan.pass_ttl_ms >> 1)))
+    }
+
     /// Checks that a visitor's pass covers this many more tickets.
     pub fn check_pass(&self, visitor: VisitorId, partner: PartnerId, tickets: u32) -> Result<(), Refusal> {
         let Some((number, entry)) = self.visitors.find(visitor, partner) else {

@@ -233,12 +233,13 @@ pub(super) fn contacts() -> [Service; 8] {
 }
 
 #[rustfmt::skip] // A table.
-pub(super) fn waiting() -> [Service; 10] {
+pub(super) fn waiting() -> [Service; 11] {
     let person =
         || Arc::new(Envelope { master: 1, key: vec![2], sealed: vec![3], fingerprint: 4, tags: Tags::default() });
     [
         Service::SetRoomOptions { high_demand: Some(true), message: Some(vec![("en".into(), "Hi".into())]), alias_secret: [6; 32] },
         Service::SetRoomFairness { is_fair: true, scarce_pass_tickets: Some(4), alias_secret: [7; 32] },
+        Service::KeepPasses { for_ms: 9 },
         Service::EndTurn { visitor: VisitorId(5) },
         Service::JoinWithNames { visitor: VisitorId(5), class: 2, holders: vec![person()] },
         Service::JoinWaitlist { contact: person(), party: 3 },

@@ -168,6 +168,7 @@ fn buy_after_waiting(d: &Draw<'_>, visitor: VisitorId) -> Option<()> {
     }
     let (hold, up_to) = (HoldId(d.id()), room.visitor_counts().joined + 1);
     d.send(Command::ReleaseVisitors { up_to })?;
+    d.send(Service::KeepPasses { for_ms: 300_000 })?;
     let token = d.one_in(2).then_some(Token { ends_ms: d.now_ms + 60_000, tickets: 4 });
     d.send(Command::PlaceHold(PlaceHold {
         hold,

@@ -9,6 +9,7 @@
 
 mod config;
 mod metrics;
+mod passes;
 mod pressure;
 mod watch;
 

@@ -1,5 +1,6 @@
 //! Tests a fair room: its slow lane, its smaller passes, and the aliases that every new room has.
 
+use onsale_domain::after_sale::{Deal, OutboxTopic};
 use onsale_domain::command::{HoldLine, PlaceHold, SetRoom};
 use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId};
 use onsale_domain::rules::ChannelRules;
@@ -146,4 +147,57 @@ fn visitors_join_and_are_admitted_only_within_their_channels_quota() {
     set_cap(shop, 2);
     admit(shop);
     assert!(matches!(status(shop).turn, QueueState::Admitted { .. }));
+}
+
+#[test]
+fn kept_pass_outlasts_its_lifetime_but_is_never_shortened() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    arrive(shop, 1, 0);
+    admit(shop);
+    let first_ms = shop.now_ms;
+    for (after_ms, for_ms, ends_after_ms) in
+        [(1_000, 10_000, 60_000), (59_000, 10_000, 69_000), (68_000, 99_000, 98_000)]
+    {
+        shop.now_ms = first_ms + after_ms;
+        shop.run(Service::KeepPasses { for_ms });
+        assert_eq!(status(shop).turn, QueueState::Admitted { ends_ms: first_ms + ends_after_ms, tickets_left: 8 });
+    }
+    shop.now_ms = first_ms + 97_999;
+    assert_eq!(hold_one(shop), Ok(()));
+    shop.now_ms += 1;
+    shop.run(Service::KeepPasses { for_ms: 10_000 });
+    assert_eq!(status(shop).turn, QueueState::Served);
+}
+
+#[test]
+fn resale_offer_goes_to_the_queue_in_its_order() {
+    let shop = &mut with_lobby(NEWEST_LEVEL);
+    set_fairness(shop, true);
+    arrive(shop, 1, 0);
+    admit(shop);
+    hold_one(shop).unwrap();
+    let (hold, order) = (shop.sale.holds().next().unwrap().id, OrderId(77));
+    shop.run(Command::ConfirmHold { hold, order, payment: crate::policy::shop::charge().reference });
+    // Visitor 3 has left no address, and visitor 5 is in the slow lane.
+    for (id, class) in [(5, SLOW_CLASS), (3, 0), (4, 0), (2, 0)] {
+        arrive(shop, id, class);
+        if id != 3 {
+            shop.run(Service::DescribeVisitor { visitor: VisitorId(id), contact: email(&format!("fan{id}")) });
+        }
+    }
+    shop.run(Service::OfferTicket { order, place: 0, price: Some(100) });
+    let ticket = onsale_domain::ticket::TicketNumber::default();
+    for id in [4, 2, 5] {
+        let turn = shop.sale.resale_turn(ticket).unwrap().clone();
+        assert_eq!(turn.buyer, BuyerId(id));
+        let topic = OutboxTopic::ResaleReserved { until_ms: turn.until_ms };
+        assert_eq!(guest_messages(&shop.sale).last(), Some(&(topic, email(&format!("fan{id}")))));
+        // `Shop::deal` buys as visitor 2.
+        if id != 2 {
+            assert_eq!(shop.deal(Deal::Resale { ticket, price: 100 }, 0), Err(Rejection::OfferTaken));
+        }
+        shop.now_ms = turn.until_ms;
+        shop.run(Command::ExpireHolds);
+    }
+    assert_eq!(shop.sale.resale_turn(ticket), None);
 }

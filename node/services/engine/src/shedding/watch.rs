@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
-use onsale_actors::admission::HaltSwitch;
+use onsale_actors::sales::Sales;
 use onsale_api::shedding::Class;
 use onsale_auth::breaker::Breakers;
 use onsale_cluster::Cluster;
@@ -25,7 +25,7 @@ pub struct Watch {
     pub config: SheddingConfig,
     pub shedder: Arc<Shedder>,
     pub breakers: Breakers,
-    pub admission: HaltSwitch,
+    pub sales: Arc<Sales>,
     pub cluster: Cluster,
     pub wall: Arc<dyn WallClock>,
     pub metrics: ShedMetrics,
@@ -34,6 +34,14 @@ pub struct Watch {
 impl Watch {
     /// Runs as long as the cluster does.
     pub async fn run(self) {
+        let keeping = super::passes::keep_while_shedding(Arc::clone(&self.shedder), Arc::clone(&self.sales));
+        tokio::select! {
+            () = self.follow_load() => {}
+            () = keeping => {}
+        }
+    }
+
+    async fn follow_load(&self) {
         let mut pressure = Pressure::new(self.config.clone());
         let mut versions = self.cluster.map_version();
         let mut sampled_at = Instant::now();
@@ -53,7 +61,7 @@ impl Watch {
             // While polls are shed, visitors cannot learn that they were admitted, so their passes would expire unused.
             let automatic = pressure.depth();
             let sheds_polls = manual.max(automatic) >= Class::Polls.depth();
-            self.admission.set(sheds_polls);
+            self.sales.halt_switch().set(sheds_polls);
             let depths = (manual, automatic);
             if std::mem::replace(&mut logged_depths, depths) != depths {
                 let name = |depth: u8| Class::from_depth(depth.into()).map_or("nothing", Class::name);
