@@ -10,11 +10,11 @@ use crate::season::SeasonStatus;
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Corrections {
     /// How often an order's address has changed before its payment, when it had no `AfterSaleRecord` to count in.
-    pub(crate) unpaid: BTreeMap<OrderId, u32>,
+    pub unpaid: BTreeMap<OrderId, u32>,
     /// The orders that the owner of their address has reported as somebody else's.
-    pub(crate) disowned: BTreeSet<OrderId>,
+    pub disowned: BTreeSet<OrderId>,
     /// The purchases that count against a limit under an address that was only typed.
-    pub(crate) unverified: BTreeSet<OrderId>,
+    pub unverified: BTreeSet<OrderId>,
 }
 
 stored!(Corrections: [721 bounded: 1 unverified] unpaid disowned);
@@ -50,14 +50,6 @@ impl Sale {
             found.extend(season.others.iter().chain([&season.terms.first]).map(|it| (*it, order)));
         }
         found
-    }
-
-    /// Copies the records of reinstated orders from a backup.
-    pub fn reinstate_corrections(&mut self, recorded: &Corrections, orders: &BTreeSet<OrderId>) {
-        let own = self.corrections_mut();
-        own.disowned.extend(recorded.disowned.intersection(orders));
-        own.unverified.extend(recorded.unverified.intersection(orders));
-        own.unpaid.extend(recorded.unpaid.iter().filter(|(order, _)| orders.contains(order)));
     }
 
     /// Moves the count of a new order's address changes to its case.

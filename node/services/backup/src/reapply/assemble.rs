@@ -17,7 +17,7 @@ use onsale_domain::vault::Origin;
 use onsale_domain::{Reissued, TicketNumber};
 
 use super::plan::Plan;
-use super::record::{self, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};
+use super::record::{self, AddressFacts, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};
 use super::seats;
 
 pub(crate) fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
@@ -31,6 +31,7 @@ pub(crate) fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleStat
     let records: BTreeMap<&OrderId, &Record> = current.chain(&plan.records).collect();
     put_orders(&mut state, versions, plan);
     put_tables(&mut state, &records, plan);
+    put_address_facts(&mut state, plan);
     if let Some(recorded) = &versions.recorded.state.after_sale {
         let orders = state.orders.len() as u32;
         let after_sale = state.after_sale.get_or_insert_default();
@@ -179,6 +180,19 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
     }
     state.holds.sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
+}
+
+fn put_address_facts(state: &mut SaleState, plan: &Plan) {
+    let corrections = Arc::make_mut(&mut state.extensions.corrections);
+    for (id, record) in &plan.records {
+        let AddressFacts { unpaid_changes, is_disowned, is_unverified } = record.address;
+        corrections.unpaid.remove(id);
+        corrections.unpaid.extend((unpaid_changes > 0).then_some((*id, unpaid_changes)));
+        for (set, is_in) in [(&mut corrections.disowned, is_disowned), (&mut corrections.unverified, is_unverified)] {
+            set.remove(id);
+            set.extend(is_in.then_some(*id));
+        }
+    }
 }
 
 /// Rebuilds the after-sale records of orders and tickets. A ticket's key combines its order's number and its position.

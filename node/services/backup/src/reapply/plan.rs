@@ -247,7 +247,7 @@ fn merge_family(
 /// family lacks now.
 fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahead: bool) -> Record {
     let [_, recorded, current] = sides;
-    let mut merged = current.clone();
+    let mut merged = Record { address: merge_value(sides.map(|it| it.address)), ..current.clone() };
     if uses_recorded_payment {
         merged.payment.clone_from(&recorded.payment);
         merged.season.clone_from(&recorded.season);

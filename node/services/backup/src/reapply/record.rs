@@ -46,6 +46,16 @@ pub struct Record {
     pub generations: BTreeMap<u16, u16>,
     /// Each with its number in the ledger.
     pub postings: Vec<(usize, Posting)>,
+    pub address: AddressFacts,
+}
+
+/// What is known about an order's email address, apart from its contact.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct AddressFacts {
+    /// How often it has changed while the order is unpaid. Nothing else in a record shows that.
+    pub unpaid_changes: u32,
+    pub is_disowned: bool,
+    pub is_unverified: bool,
 }
 
 pub struct Version<'a> {
@@ -183,6 +193,14 @@ pub(crate) fn records_by_order(state: &SaleState, recorded: &SaleState) -> Recor
         let id = state.orders[reissued.ticket.order as usize].id;
         let generations = &mut records.entry(id).or_default().generations;
         generations.insert(reissued.ticket.place, reissued.generation);
+    }
+    let corrections = &state.extensions.corrections;
+    for (id, record) in &mut records {
+        record.address = AddressFacts {
+            unpaid_changes: corrections.unpaid.get(id).copied().unwrap_or(0),
+            is_disowned: corrections.disowned.contains(id),
+            is_unverified: corrections.unverified.contains(id),
+        };
     }
     let Some(after_sale) = &state.after_sale else {
         return records;

@@ -34,7 +34,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         invoices: _,
         // The entries are undone, and reinstated with their orders. The secret of the codes is kept.
         gift_cards,
-        // Undone, with the contacts that they describe.
+        // Undone, and reinstated with the contacts that they describe.
         corrections: _,
         organiser,
         // Undone.
@@ -239,12 +239,12 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
         // `reapply` has merged them.
         holders: _,
         kept_numbers: _,
+        corrections: _,
         public_numbers: _,
         // `reinstate_purchases` takes those of the changed orders.
         purchases: _,
         checkout_terms,
         exchange_requests,
-        corrections,
         invoices,
         baskets,
         add_ons,
@@ -286,7 +286,6 @@ pub fn reinstate(merged: &mut Sale, recorded: &Extensions, changed: &BTreeSet<Or
     if let Some(memberships) = memberships {
         merged.reinstate_memberships(memberships);
     }
-    merged.reinstate_corrections(corrections, changed);
     merged.merge_filed_invoices(invoices);
     merged.reinstate_clock_offsets(clock_offsets);
     merged.reinstate_season_cards(season_cards);
