@@ -114,7 +114,11 @@ fn limits_saved_for_a_series_are_not_lost_by_accident() {
     let transfer = r#"{"organiser": "Next company"}"#;
     assert_eq!(patch(&path(""), transfer).send(0).status, 409);
 
-    let copy = post(&path("/copy"), r#"{"name": "SharedCopy"}"#).send(0).json();
+    let plain = send(post(&path("/copy"), r#"{"name": "SharedPlain"}"#), 0)["event_id"].take();
+    let prices = send(get(&format!("/v1/events/{plain}/prices")), 0)["file"].take();
+    assert!(prices.as_str().unwrap().contains("codes = [], uses_per_code"), "{prices}");
+
+    let copy = post(&path("/copy"), r#"{"name": "SharedCopy", "allow_reuse": true}"#).send(0).json();
     assert!(copy["warnings"].to_string().contains("as its own"), "{copy}");
     let copy = copy["event_id"].as_u64().unwrap();
     send(post(&format!("/v1/events/{copy}/open"), ""), 0);

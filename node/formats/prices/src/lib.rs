@@ -6,6 +6,7 @@
 
 mod amount;
 mod change;
+mod codes;
 mod currency;
 pub mod dates;
 mod describe;
@@ -28,6 +29,7 @@ use onsale_units::Message;
 
 pub use amount::{amount, percent, signed_amount};
 pub use change::{Change, ChangeError};
+pub use codes::{revealing_types, without_codes};
 pub use currency::Currency;
 pub use describe::show_percent;
 pub use empty::check_policy_conditions;

@@ -455,7 +455,8 @@ console-detail-refund-unsold = the other date could not sell the new tickets, so
 console-detail-refund-unfinished = an exchange for these tickets is still being completed. Try again in a minute
 console-detail-refund-used = a selected ticket is checked in. If that was a mistake, undo the scan first
 console-detail-refund-void = only a whole, unchanged sale at the counter can be voided, within 30 minutes. Refund the tickets instead
-console-detail-revision-blocks = only new seats are blocked by the plan. Block or release existing seats on the event's Overview page
+console-detail-revision-blocks = the plan takes existing seats off sale: { $count }
+console-detail-revision-blocks_sold = some seats that the plan blocks are sold, and their tickets stay valid: { $count }
 console-detail-revision-capacity = a capacity must be from 1 to 10,000,000. To sell no more tickets, stop selling the product
 console-detail-revision-conflicts = the change would take away sold or held places. Keep those places, exchange or refund the orders, or wait until the holds end. Orders and holds ({ $count }): { $orders }
 console-detail-revision-empty = an event must keep at least one place. To stop selling, close the sale or cancel the event
@@ -493,7 +494,7 @@ console-detail-sell-outside = only the venue's own box office can sell house sea
 console-detail-sell-phone = phone: must be a phone number such as +44 7700 900123, but { $why }
 console-detail-sell-until = the time for collection must be in the future, and no later than { $time }
 console-detail-series-seat = the plan of this date has no seat { $seat }, or has several. Choose the seats on its own map
-console-detail-setup-codes = the copy counts the uses of promo codes separately, so each single-use code works once more
+console-detail-setup-codes = the single-use codes of { $name } were not copied. Add new ones, or share them with all your events
 console-detail-setup-hall = the new dates take place at { $venue }, like the date whose hall they copy
 console-detail-setup-opening = the sales window would have begun already, so the copy stays off sale until you open it
 console-detail-setup-queue = its waiting room will open it
@@ -654,6 +655,7 @@ console-detail-terms-passed-type = `until` has passed, so the ticket type can no
 # $name is quoted.
 console-detail-terms-rule = duplicate rule ID { $name }
 console-detail-terms-secret = this name is also a promo code, so orders and reports reveal the code. If it is secret, use another code
+console-detail-terms-type_code = a promo code equals the ID of the ticket type { $id }, which partners and staff can see. Change the code, for example by adding random letters
 console-detail-terms-skip-best = another rule gives a larger discount
 console-detail-terms-skip-budget = its budget, uses or ticket allowance have run out
 console-detail-terms-skip-count = too few tickets
@@ -665,6 +667,7 @@ console-detail-terms-skip-time = it is not valid at this time
 console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
 console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold. Update `from` and `until`, or change the event's start first, which moves the entry rules
+console-detail-terms-empty_policy = the policy is empty, and would remove the event's rules for entry, refunds and payment. To return to the defaults, use `onsale ctl policy set --reset`, or `?reset=true`
 console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
 console-detail-terms-unpriced_sale = the event has no prices. Set them first. If partners set their own, use `onsale ctl events open --without-prices`, or add `?without_prices=true`
 console-detail-terms-step = { $price } is not a multiple of `step`, which is { $step }
@@ -743,6 +746,8 @@ console-detail-unsafe-cards = these cards enter an event whose places are all ta
 console-detail-unsafe-cards_fix = admit a card only while a place is left
 console-detail-unsafe-empty = the policy has an empty condition, such as doors = [], which allows everything
 console-detail-unsafe-empty_fix = under Prices and rules › Advanced, fill it in, or remove it if you mean to allow everything
+console-detail-unsafe-code = a promo code equals the ID of a ticket type, which partners and staff can see
+console-detail-unsafe-code_fix = under Prices and rules, replace the code with one that cannot be guessed
 console-detail-unsafe-entry = an entry rule turns away valid tickets, such as a pass on its second day, or an add-on opens the main gate
 console-detail-unsafe-entry_fix = let each pass enter on all its days, and give each add-on its own door, under Products or Prices and rules › Entry
 console-detail-unsafe-prices = the sale is open or scheduled without prices, so partners issue tickets for which Onsale records no money

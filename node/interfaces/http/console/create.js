@@ -130,11 +130,13 @@ export function copy(page) {
     input(t("event.name"), "name", { required: true, value: page.event.name }),
     input(t("event.start"), "start", { type: "datetime-local", required: true }, page.zone),
     check(t("create.test"), "test", false),
+    check(t("copy.reuse"), "reuse", false),
     mutedText(t("copy.hint")),
   ];
-  formDialog(t("copy"), fields, async ({ name, start, test }, key) => {
+  formDialog(t("copy"), fields, async ({ name, start, test, reuse }, key) => {
     const starts_at = toTimestamp(start, page.zone);
-    const { event_id, warnings } = await sendCopy(page, { name, starts_at, test_mode: Boolean(test) }, key);
+    const body = { name, starts_at, test_mode: Boolean(test), ...(reuse ? { allow_reuse: true } : {}) };
+    const { event_id, warnings } = await sendCopy(page, body, key);
     showNotes(warnings);
     location.hash = `#/events/${event_id}`;
   });

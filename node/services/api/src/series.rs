@@ -50,6 +50,10 @@ pub struct CopyEvent {
     #[arg(long)]
     #[serde(default)]
     pub rehearsal: bool,
+    /// Copy single-use promo codes too, so that each works once more.
+    #[arg(long)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allow_reuse: bool,
 }
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]

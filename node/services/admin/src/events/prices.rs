@@ -76,10 +76,24 @@ impl Admin {
                 return Err(Problem::bad_request(onsale_units::message!("terms.off_step")).into());
             }
         }
+        let revealing = self.revealing_types(list);
+        if !revealing.is_empty() {
+            let current = self.query(event_id, |sale, _| sale.price_list()).await?;
+            let kept = current.map(|(_, it)| self.revealing_types(&it.list)).unwrap_or_default();
+            if let Some(id) = revealing.into_iter().find(|it| !kept.contains(it)) {
+                return Err(Problem::bad_request(onsale_units::message!("terms.type_code", id)).into());
+            }
+        }
         if let Some(funding) = self.funding(caller, event_id).await? {
             funding.check_prices(list)?;
         }
         Ok(())
+    }
+
+    /// Returns the ticket types whose IDs give a promo code away. A trial on loopback has nobody to hide it from.
+    pub(super) fn revealing_types(&self, list: &List) -> Vec<String> {
+        let is_trial = self.parts.settings.has_local_console && !self.has_public_url();
+        if is_trial { Vec::new() } else { onsale_prices::revealing_types(list) }
     }
 
     pub(super) async fn kept_codes(&self, event_id: u64) -> Answer<KeptCodes> {

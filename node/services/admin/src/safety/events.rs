@@ -162,6 +162,11 @@ impl Admin {
             let (kind, remedy, subject) = ("no_prices".into(), message!("unsafe.prices_fix"), subject.clone());
             found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
         }
+        if facts.prices.iter().any(|it| !onsale_prices::revealing_types(&it.list).is_empty()) {
+            let (kind, risk, remedy) = ("visible_code".into(), message!("unsafe.code"), message!("unsafe.code_fix"));
+            let subject = subject.clone();
+            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+        }
         // Only its author knows what an empty condition should allow, so no request fixes it.
         if onsale_prices::check_policy_conditions(&facts.policy.source).is_err() {
             let (kind, risk, remedy) =

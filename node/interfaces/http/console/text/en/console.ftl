@@ -126,6 +126,7 @@ console-column-transferred = Paid out
 console-column-weeks_before = Weeks before
 console-column-zone = Time zone
 console-copy = Copy event
+console-copy-reuse = Let single-use promo codes work once more in the copy
 console-copy-hint = The copy is a draft with the same seating plan, rules, prices, descriptions and blocked seats. Offers, time slots, entry times and the sales window move with the start.
 console-create-partly = The event was created, but its setup is incomplete
 console-create-test = Test mode: tickets are not real

@@ -114,6 +114,7 @@ console-column-transferred = 已划转
 console-column-weeks_before = 开场前周数
 console-column-zone = 时区
 console-copy = 复制活动
+console-copy-reuse = 允许一次性优惠码在副本中再使用一次
 console-copy-hint = 副本为草稿，沿用座位图、规则、票价、文案和锁定座位。优惠、时段、入场时间和销售时间随开始时间顺延。
 console-create-partly = 活动已创建，但部分设置未完成
 console-create-test = 测试模式：售出的门票均非真实

@@ -188,8 +188,10 @@ impl Admin {
             entry.sale_opens_at = None;
             source.warnings.push(onsale_units::message!("setup.opening"));
         }
-        if source.price_list.iter().any(|it| it.list.single_use_targets().next().is_some()) {
-            source.warnings.push(onsale_units::message!("setup.codes"));
+        let reusable = if copy.allow_reuse { Vec::new() } else { self.reusable_codes(event_id).await? };
+        if !reusable.is_empty() {
+            source.prices = source.prices.take().map(|text| onsale_prices::without_codes(&text, &reusable));
+            source.warnings.extend(reusable.iter().map(|it| onsale_units::message!("setup.codes", it.id)));
         }
         if copy.rehearsal {
             (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
@@ -269,6 +271,10 @@ impl Admin {
             .await
             .map_err(|failure| self.read_failed(failure))?;
         let series_id = self.map().series_of(event_id).unwrap_or(event_id);
+        // The copy could not get these prices, and would be left without any.
+        if let Some(id) = prices.iter().flat_map(|(_, it)| self.revealing_types(&it.list)).next() {
+            return Err(Problem::bad_request(onsale_units::message!("terms.type_code", id)).into());
+        }
         // A copy would sell tickets that look like gift cards, but are worth nothing.
         if self.read(&replica, |sale, _| sale.sells_gift_cards()).await? {
             return Err(Problem::rejected(onsale_domain::rejection::Rejection::NotForGiftCards).into());

@@ -1,10 +1,13 @@
 //! Keeps the limits of promo codes in force when events are repeated, copied or handed over.
 
+use std::collections::BTreeSet;
+
 use onsale_api::operation::Answer;
 use onsale_domain::command::Service;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::organiser::offers::{ListOffers, OfferSummary, Overview};
 use onsale_domain::price::List;
+use onsale_domain::promo_codes::Target;
 use onsale_domain::protocol::Serial;
 use onsale_domain::shared_codes::Terms;
 use onsale_units::{Message, message};
@@ -52,6 +55,28 @@ impl Admin {
                 let is_stricter = pairs.any(|(own, shared)| shared.unwrap_or(i64::MAX) < own.unwrap_or(i64::MAX));
                 (terms.series.is_some() && is_stricter).then(|| terms.clone())
             }))
+        });
+        read.await
+    }
+
+    /// Returns the rules and ticket types whose listed single-use codes would work once more in a copy.
+    pub(crate) async fn reusable_codes(&self, event_id: u64) -> Answer<Vec<Target>> {
+        let read = self.query(event_id, |sale, _| {
+            let Some((_, prices)) = sale.price_list() else {
+                return Vec::new();
+            };
+            let mut targets = BTreeSet::from_iter(prices.list.single_use_targets());
+            for (.., terms) in sale.shared_offers() {
+                let is_single_use = terms.uses_per_code == Some(1) || terms.uses == Some(1);
+                let has_codes = terms.target.audience_in(&prices.list).is_some_and(|it| !it.codes.is_empty());
+                if terms.series.is_none() {
+                    // The organiser's offer covers the copy too.
+                    targets.remove(&terms.target);
+                } else if is_single_use && has_codes {
+                    targets.insert(terms.target.clone());
+                }
+            }
+            Vec::from_iter(targets)
         });
         read.await
     }
