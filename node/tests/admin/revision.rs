@@ -52,6 +52,26 @@ fn revision_keeps_orders_and_terms_and_its_copy_has_no_retired_seats() {
 }
 
 #[test]
+fn revision_blocks_existing_seats_and_skips_nothing_that_it_states() {
+    let node = TestNode::start();
+    let stalls = "name = 'Stalls'; rows = 1; seats = 4";
+    let event = node.post("/v1/events?name=Aida&test_mode=true", &sketch(&[stalls]).to_string())["event_id"].take();
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    let revise = |body: &Value| node.call("POST", &path("/plan/revisions"), &body.to_string()).json();
+    node.put(&path("/prices"), "currency = 'EUR'\ntype.id = 'adult'\nprices.Stalls = 20");
+    node.post(&path("/open"), "");
+    node.order(best_hold(event.as_u64().unwrap(), 1));
+
+    let plan = sketch(&[&format!("{stalls}; blocked = '1/1-4'")]);
+    assert_eq!(revise(&json!({ "plan": plan, "prices": { "Stalls": "25" } }))["status"], 400);
+    assert_eq!(revise(&json!({ "plan": plan, "renames": { "Stals": "Floor" } }))["status"], 400);
+    assert_eq!(revise(&json!({ "plan": plan }))["newly_blocked"], 3);
+    let seats = node.get(&path(""))["seats"].take();
+    assert_eq!([&seats["blocked"], &seats["sold"]], [3, 1]);
+    assert_eq!(revise(&json!({ "plan": plan }))["changed"], false);
+}
+
+#[test]
 fn series_blocks_the_same_seat_after_a_revision() {
     let node = TestNode::start();
     let [pit, stalls, circle] = ["Pit", "Stalls", "Circle"].map(|name| format!("name = '{name}'; rows = 1; seats = 2"));

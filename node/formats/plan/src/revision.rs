@@ -49,8 +49,8 @@ pub struct Merged {
     pub seat_map: SeatMap,
     /// The new seats that the wanted plan keeps off sale.
     pub blocked: Vec<SeatRef>,
-    /// Whether the wanted plan also blocks existing seats, which a revision leaves as they are.
-    pub ignores_blocks: bool,
+    /// The existing seats that it keeps off sale, in whatever state they are now.
+    pub blocked_existing: Vec<SeatRef>,
     pub changes: Vec<SectionChange>,
 }
 
@@ -87,7 +87,7 @@ pub fn merge(current: &SeatMap, venue: &Venue, wanted: Wanted, hints: &Hints) ->
         changes: changes::between(current, &map),
         seat_map: map,
         blocked,
-        ignores_blocks: !existing.is_empty(),
+        blocked_existing: existing,
     })
 }
 

@@ -74,6 +74,9 @@ pub struct Revised {
     /// The first 200 changed sections.
     pub changes: Vec<RevisedSection>,
     pub changed_sections: usize,
+    /// The number of existing seats that are on sale, and that the plan blocks.
+    #[serde(default)]
+    pub newly_blocked: usize,
     /// The categories that need a price before the revision can be applied.
     pub unpriced: Vec<String>,
     /// The first 100 orders and holds that prevent the revision.

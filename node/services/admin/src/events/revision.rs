@@ -119,6 +119,7 @@ impl Admin {
         if prepared.report.capacity == 0 {
             return Err(Problem::new(Reason::InvalidPlan, message!("revision.empty")).into());
         }
+        self.block_existing_seats(&replica, &mut prepared).await?;
         let is_outdated = revision.plan_version.is_some_and(|seen| seen != before.version);
         self.revise_terms(caller, &replica, revision, &mut prepared).await?;
         // A retry of a revision that was applied has an outdated version too, but changes nothing.
@@ -126,6 +127,36 @@ impl Admin {
             return Err(Problem::rejected(Rejection::PlanChanged).into());
         }
         Ok(prepared)
+    }
+
+    /// Adds the existing seats that the plan blocks to a revision, unless they are off sale already. A held one then
+    /// prevents the revision, because it would return to the sale.
+    async fn block_existing_seats(&self, replica: &SaleHandle, prepared: &mut Prepared) -> Answer<()> {
+        let Prepared { merged, command, report, .. } = prepared;
+        if merged.blocked_existing.is_empty() {
+            return Ok(());
+        }
+        // `false` skips the check for an up-to-date replica, which the caller has made.
+        let view = replica.seats(false).await.map_err(|failure| self.read_failed(failure))?;
+        let mut sold = 0usize;
+        for at in &merged.blocked_existing {
+            let Some(section) = view.sections.get(usize::from(at.section)) else { continue };
+            let is_in = |plane: &[u8]| plane.get(at.seat as usize / 8).is_some_and(|it| (it >> (at.seat % 8)) & 1 == 1);
+            if is_in(&section.sold) {
+                sold += 1;
+            } else if !is_in(&section.blocked) {
+                command.blocked.push(*at);
+                report.newly_blocked += 1;
+            }
+        }
+        if report.newly_blocked > 0 {
+            report.changed = true;
+            report.warnings.push(message!("revision.blocks", report.newly_blocked));
+        }
+        if sold > 0 {
+            report.warnings.push(message!("revision.blocks_sold", sold));
+        }
+        Ok(())
     }
 
     pub(crate) async fn finish_revision(
@@ -241,9 +272,6 @@ fn retired_renewal_seats(sale: &Sale, revision: &PlanRevision) -> Vec<SeatRef> {
 fn summarise(before: &SeatMap, merged: &Merged) -> Revised {
     let total = |map: &SeatMap| map.sections.iter().map(|it| u64::from(capacity(it))).sum::<u64>();
     let mut warnings = Vec::new();
-    if merged.ignores_blocks {
-        warnings.push(message!("revision.blocks"));
-    }
     if merged.changes.iter().any(|it| it.relabelled > 0) {
         warnings.push(message!("revision.labels"));
     }

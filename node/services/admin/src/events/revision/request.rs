@@ -10,6 +10,7 @@ use onsale_api::text::id_text;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_plan::Imported;
 use onsale_plan::revision::{Hints, Wanted};
+use onsale_proto::channel::v1::SeatMap;
 use onsale_units::text::same_in_order;
 use serde_json::value::RawValue;
 
@@ -53,6 +54,10 @@ impl Admin {
                 let reason = onsale_units::message!("revision.hall", map.name, plan.seat_map.name);
                 return Err(Problem::new(Reason::Conflict, reason).permanent().into());
             }
+            // Names that were meant for another version get that version's refusal.
+            if plan_version == Some(map.version) {
+                check_renames(&hints.renames, &map, &plan.seat_map)?;
+            }
             Wanted::Plan(plan.into())
         } else {
             let capacities = request.capacities;
@@ -82,6 +87,20 @@ impl Admin {
             }
             _ => Err(Problem::bad_request("set exactly one of plan and hall_id").into()),
         }
+    }
+}
+
+/// Refuses a new name that would be ignored. That of a revision which has been applied is accepted again.
+fn check_renames(renames: &[(String, String)], current: &SeatMap, wanted: &SeatMap) -> Result<(), Problem> {
+    let has = |map: &SeatMap, name: &str| {
+        let name = name.trim().to_lowercase();
+        map.sections.iter().any(|it| !it.retired && it.name.trim().to_lowercase() == name)
+    };
+    match renames.iter().find(|(old, new)| !(has(wanted, new) && (has(current, old) || has(current, new)))) {
+        Some((old, new)) => Err(Problem::bad_request(format!(
+            "renames: cannot rename {old:?} to {new:?}. The event must have the first section, and the plan the second"
+        ))),
+        None => Ok(()),
     }
 }
 

@@ -7,7 +7,7 @@ use onsale_actors::SaleHandle;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::price_list;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::revision::{add_prices, admit_new_sections, rename_sections};
+use onsale_api::revision::{CategoryPrice, add_prices, admit_new_sections, rename_sections};
 use onsale_domain::PriceList;
 use onsale_domain::plan::{NewPolicy, NewPrices};
 use onsale_domain::policy::Policy;
@@ -113,6 +113,7 @@ fn compile_prices(
     let old = stored.map_or("", |it| it.source.as_str());
     let mut source = renames.apply(revision.prices.as_deref(), old);
     if source.is_empty() {
+        check_new_prices(revision, None)?;
         return Ok((None, Vec::new()));
     }
     // A list that the caller has not edited keeps the meaning and the calculation that it was stored with.
@@ -133,10 +134,34 @@ fn compile_prices(
         unpriced.extend(price.is_none().then_some(name));
     }
     let mut parsed = read(&source, is_edited)?;
+    check_new_prices(revision, Some(&parsed))?;
     parsed.allow_corrected(is_corrected);
     kept_codes.apply(&mut parsed);
     let list = price_list::for_event(&parsed, map, start_ms)?;
     Ok((Some(PriceList { list, source }), unpriced))
+}
+
+/// Refuses a price that the revised list does not have, because its category is unknown or was priced before.
+fn check_new_prices(revision: &Revision, parsed: Option<&onsale_prices::PriceList>) -> Result<(), Problem> {
+    for (name, price) in &revision.new_prices {
+        let is_listed = parsed.is_some_and(|parsed| {
+            let Some(row) = parsed.category(name).and_then(|at| parsed.list.prices.get(usize::from(at))) else {
+                return false;
+            };
+            let amount = |text: &str| onsale_prices::amount(text, &parsed.currency()).ok();
+            match price {
+                CategoryPrice::Same(text) => row.contains(&amount(text)),
+                CategoryPrice::ByType(texts) => texts.values().all(|text| row.contains(&amount(text))),
+            }
+        });
+        if !is_listed {
+            return Err(Problem::bad_request(format!(
+                "prices: a revision only adds new categories to a price list, and {name:?} is not one. Check the name, \
+                 or set its price with `onsale ctl prices set`"
+            )));
+        }
+    }
+    Ok(())
 }
 
 /// Checks that an index means the same seat on every leg of a changed vehicle, because a trip takes it on all of them.
