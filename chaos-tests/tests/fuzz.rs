@@ -40,6 +40,7 @@ fn every_request_type_has_a_fuzz_target() {
     let bodies: BTreeSet<String> = bodies.iter().map(|name| name.trim_end_matches("<'a>").to_owned()).collect();
     // These types are parts of bodies, or are derived from one.
     let parts = [
+        "ChangeChannel",
         "Channel",
         "Span",
         "CounterTrip",

@@ -17,6 +17,7 @@ pub const BODIES: &[&str] = &[
     "CreateEvent",
     "CreateEventQuery",
     "Rules",
+    "ChangeRules",
     "SeatList",
     "AddPartner",
     "AddKey",
@@ -116,11 +117,16 @@ pub fn run(data: &[u8]) {
             assert_valid_name(&query.into_event(key, &body)?.name);
             Ok(())
         }),
-        2 => check(read::<Rules>(&body), |rules| {
-            let rules = rules.into_domain(true)?;
-            assert!(rules.channels.is_sorted_by_key(|channel| channel.channel));
-            Ok(())
-        }),
+        2 => {
+            let changed = read::<requests::ChangeRules>(&body).map(|it| it.apply_to(&Rules::default(), |_| true));
+            for rules in [read::<Rules>(&body), changed] {
+                check(rules, |rules| {
+                    let rules = rules.into_domain(true)?;
+                    assert!(rules.channels.is_sorted_by_key(|channel| channel.channel));
+                    Ok(())
+                });
+            }
+        }
         3 => check(read::<SeatList>(&body), |list| {
             let seats = list.into_domain(&SeatMap::default())?;
             assert!((1..=SEATS_MAX).contains(&seats.len()));

@@ -48,7 +48,11 @@ pub enum Policy {
         /// Event ID or unique name.
         event: u64,
         /// Policy file (TOML), such as `config/policies/theatre.toml`.
-        file: PathBuf,
+        #[arg(required_unless_present = "reset")]
+        file: Option<PathBuf>,
+        /// Return to the default rules instead. Invited partners keep their commission.
+        #[arg(long, conflicts_with = "file")]
+        reset: bool,
     },
     /// Print the current policy.
     Show {
@@ -171,11 +175,12 @@ pub enum Notifications {
 pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
     Ok(match noun {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
-        AfterSaleCommand::Policy(Policy::Set { event, file }) => {
-            let text = crate::files::read_policy(&file)?.into_bytes();
+        AfterSaleCommand::Policy(Policy::Set { event, file, reset }) => {
+            let text = file.as_deref().map(crate::files::read_policy).transpose()?.unwrap_or_default().into_bytes();
             let path = format!("/v1/events/{event}/policy");
+            let target = if reset { format!("{path}?reset=true") } else { path.clone() };
             let (applied, is_same) =
-                unchanged::run_and_compare(client, &path, || client.put_text::<Applied>(&path, text))?;
+                unchanged::run_and_compare(client, &path, || client.put_text::<Applied>(&target, text))?;
             crate::terminal::warn(&applied.warnings);
             // The same text can have a new effect, because it refers to the price list and to partners.
             let outcome =

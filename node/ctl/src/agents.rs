@@ -43,7 +43,7 @@ pub enum Verb {
         /// The event's ID.
         event: u64,
     },
-    /// Let a partner sell an event, and replace its allotment and commission.
+    /// Let a partner sell an event, and set its allotment and commission. What you omit stays as it is.
     Assign {
         #[command(flatten)]
         dates: Dates,
@@ -136,7 +136,12 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             let text = format!("partner: {partner}\nemailed: {}\nlink: {link}", sent["emailed"]);
             return Output::new(&invited, text);
         }
-        Verb::Assign { dates, partner, terms } => ("PUT", dates.path(&format!("/{partner}")), json!(terms)),
+        Verb::Assign { dates, partner, mut terms } => {
+            // A node that has not been upgraded yet keeps them only with these flags.
+            terms.keep_allotment |= terms.allotment.is_none();
+            terms.keep_commission |= terms.percent.is_none() && terms.per_ticket.is_none();
+            ("PUT", dates.path(&format!("/{partner}")), json!(terms))
+        }
         Verb::Paid { event, payment } => ("POST", format!("/v1/events/{event}/agent-payments"), json!(payment)),
         Verb::Withdraw { dates, partner } => ("DELETE", dates.path(&format!("/{partner}")), Value::Null),
         Verb::Restrict { dates, undo } => ("PUT", dates.path(""), json!({ "invited_only": !undo })),

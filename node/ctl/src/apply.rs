@@ -11,7 +11,7 @@ use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
 use onsale_api::performance::Details;
-use onsale_api::requests::{Note, Rules};
+use onsale_api::requests::{ChangeRules, Note};
 use onsale_api::responses::{Applied, ChangedEvent, EventEntry, EventList, EventSummary};
 use onsale_api::{local_time, timestamp};
 use onsale_units::Message;
@@ -19,7 +19,7 @@ use serde::Serialize;
 use serde_json::json;
 
 use self::file::{DesiredEvent, EventFile};
-use self::steps::{Plan, Step};
+use self::steps::Step;
 use super::args::Apply;
 use super::{Output, events};
 use crate::client::Client;
@@ -32,7 +32,7 @@ const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these change
 struct Report {
     event_id: Option<u64>,
     changes: Vec<String>,
-    /// Differences that cannot be applied.
+    /// Notes about other events with the same name, which are left alone.
     stays: Vec<String>,
     applied: bool,
 }
@@ -63,7 +63,7 @@ pub fn run(client: &Client, apply: Apply, as_json: bool) -> anyhow::Result<Outpu
 fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Result<Output> {
     let name = &desired.spec.name;
     let (current, same_name_events) = find(client, &desired.spec)?;
-    let Plan { steps, mut skipped } = match &current {
+    let steps = match &current {
         None => steps::plan_creation(desired).map_err(|error| desired.source.locate(error))?,
         Some(event) => steps::plan_update(client, desired, event)?,
     };
@@ -74,6 +74,7 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Resu
         let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
         eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
     }
+    let mut skipped = Vec::new();
     if !same_name_events.is_empty() {
         let advice = "To reschedule one of them, replace `another` with `event = ID`";
         skipped.push(format!("{same_name_events}. {advice}"));
@@ -131,7 +132,7 @@ fn confirm(plan: &str) -> anyhow::Result<bool> {
 }
 
 /// Finds the event that the file describes. If it must be created, returns `None` and a list of other events with that
-/// name. Fails instead of guessing between several matches, or whether a new time means a new performance.
+/// name. Fails instead of guessing between several matches, or whether a new name or time means a new event.
 fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
     let get = |event: u64| {
         let event = client.get(&format!("/v1/events/{event}"))?;
@@ -159,18 +160,17 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
         items.collect::<Vec<_>>().join(", ")
     };
     let name = &spec.name;
-    // A name that is only spelled differently is probably meant to be the same event, so it earns a warning.
-    let is_similar = |event: &&EventEntry| {
-        onsale_units::text::same_in_order(&event.name, name)
-            && (spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at))
-    };
     if matching.is_empty()
-        && let Some(similar) = events.iter().find(is_similar)
+        && !spec.another
+        && let Some(event) =
+            events.iter().find(|it| may_be_renamed(spec, it) && !events::is_cancelled(client, it.event_id))
     {
-        eprintln!(
-            "warning: {name:?} counts as a separate event from {:?}. To update that event instead, set \
-             `event = {}` in the file",
-            similar.name, similar.event_id
+        bail!(
+            "{name:?} may be a new name for {:?}, which is {}. To rename that event, set `event = {}` in the file. To \
+             create a second one, set `another = true`",
+            event.name,
+            list(&[event]),
+            event.event_id
         );
     }
     match matching[..] {
@@ -187,6 +187,23 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
             list(&matching)
         ),
     }
+}
+
+/// Returns whether a file with another name may describe this event, whose seats would then be on sale twice.
+fn may_be_renamed(spec: &EventFile, event: &EventEntry) -> bool {
+    let is_same = onsale_units::text::same_in_order;
+    let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
+    let has_same_start = unix_ms(&spec.starts_at) == unix_ms(&event.starts_at);
+    if is_same(&event.name, &spec.name) {
+        return has_same_start || spec.starts_at.is_none();
+    }
+    // An omitted key leaves the event's value alone, so it matches any.
+    let place = [(&spec.venue, &event.venue), (&spec.organiser, &event.organiser)];
+    spec.starts_at.is_some()
+        && has_same_start
+        && spec.test_mode == event.test_mode
+        && place.iter().any(|(stated, _)| stated.as_ref().is_some_and(|it| !it.is_empty()))
+        && place.iter().all(|(stated, stored)| stated.as_ref().is_none_or(|it| it == *stored || is_same(it, stored)))
 }
 
 /// Executes one step and returns the event's ID. A price list or policy step replaces `warnings`, because the node's
@@ -212,7 +229,7 @@ fn execute(
                 test_mode: spec.test_mode,
                 dedupe: spec.dedupe,
                 stage: spec.stage.as_deref(),
-                rules: spec.rules.apply_to(&Rules::default()),
+                rules: spec.first_rules(),
                 plan: &desired.plan,
             },
         )?;
@@ -229,8 +246,8 @@ fn execute(
             client.call("PUT", &format!("{path}/sellers"), &json!({ "invited_only": invited_only }))?
         }
         Step::OpenAt(time) => _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?,
-        Step::Rules { to, .. } => {
-            client.put::<Applied>(&format!("{path}/rules"), &to)?;
+        Step::Rules { from, to } => {
+            client.put::<Applied>(&format!("{path}/rules"), &ChangeRules::between(&from, &to))?;
             events::warn_of_closed_channels(&to);
         }
         Step::Prices { text, .. } => {
@@ -261,8 +278,8 @@ fn execute(
         Step::Fair(fair) => {
             client.put::<Applied>(&format!("{path}/queue/options"), &json!({ "fair": fair }))?;
         }
-        Step::HighDemand => {
-            let body = json!({ "high_demand": true });
+        Step::HighDemand(is_on) => {
+            let body = json!({ "high_demand": is_on });
             client.put::<Applied>(&format!("{path}/queue/options"), &body)?;
         }
         Step::Open => _ = client.post::<Applied>(&format!("{path}/open"), &json!({}))?,

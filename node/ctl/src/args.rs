@@ -16,12 +16,12 @@ pub use self::access::{Keys, Partners};
 pub use self::events::Relocate;
 pub use self::events::Revise;
 pub use self::events::Sections;
-pub use self::events::{Apply, Change, ChannelChange, Create, EditListing, Events, RuleChanges, Seats, SetRules};
+pub use self::events::{Apply, Change, Create, EditListing, Events, RuleChanges, Seats, SetRules};
 pub use self::nodes::{Groups, Nodes, Upgrade};
 pub use self::orders::{Holds, OrderOrHold, Orders, Payments, Search, Tickets};
 pub use self::plans::Plan;
 pub use self::prices::{Explain, Prices};
-pub use self::waiting_room::{Ceiling, Enable, Queue, SetQueue};
+pub use self::waiting_room::{Enable, Queue, SetQueue};
 
 const GLOBAL: &str = "Global options";
 

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use anyhow::{Context as _, bail};
 use onsale_api::performance::Details;
-use onsale_api::requests::{Channel, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
+use onsale_api::requests::{ChangeRules, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
 use onsale_api::responses::{
     Applied, Blocked, EventList, EventSummary, Forecast, Moved, PriceDecision, PriceProposal, RecommendationList,
 };
@@ -14,7 +14,7 @@ use serde::Serialize;
 use serde_json::value::RawValue;
 use serde_json::{Value, json};
 
-use super::args::{ChannelChange, Create, Events, RuleChanges, Seats, SetRules};
+use super::args::{Create, Events, RuleChanges, Seats, SetRules};
 use super::{Output, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
@@ -194,7 +194,7 @@ pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<Even
 pub(crate) fn warn_of_closed_channels(rules: &Rules) {
     for closed in rules.channels.iter().filter(|it| it.cap == Some(0)) {
         eprintln!(
-            "warning: channel {} has a cap of 0, so nobody can buy through it. For no limit, remove the cap",
+            "warning: channel {} has a cap of 0, so nobody can buy through it. For no limit, set it to `none`",
             closed.channel
         );
     }
@@ -210,33 +210,18 @@ fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
         test_mode: new.test_mode,
         dedupe: new.dedupe,
         stage: new.stage.as_deref(),
-        rules: merge_rules(Rules::default(), new.rules),
+        rules: merge_rules(&Rules::default(), new.rules),
         plan: &new.plan,
     };
     let summary = create(client, &event)?;
     Output::new(&summary, tables::event(&summary))
 }
 
-pub(super) fn merge_rules(rules: Rules, changes: RuleChanges) -> Rules {
-    Rules {
-        hold_ttl_s: changes.hold_ttl_s.unwrap_or(rules.hold_ttl_s),
-        hold_lifetime_max_s: changes.hold_lifetime_max_s.unwrap_or(rules.hold_lifetime_max_s),
-        buyer_limit: changes.buyer_limit.unwrap_or(rules.buyer_limit),
-        hold_seats_max: changes.hold_seats_max.unwrap_or(rules.hold_seats_max),
-        shared_buyers: changes.shared_buyers.unwrap_or(rules.shared_buyers),
-        channels: if changes.channels.is_empty() {
-            rules.channels
-        } else {
-            let merge = |change| merge_channel(&rules.channels, change);
-            changes.channels.into_iter().map(merge).collect()
-        },
-    }
-}
-
-fn merge_channel(existing: &[Channel], change: ChannelChange) -> Channel {
-    let before = existing.iter().find(|it| it.channel == change.channel);
-    let hold_ttl_s = change.hold_ttl_s.or(before.map(|it| it.hold_ttl_s));
-    Channel { channel: change.channel, floor: change.floor, cap: change.cap, hold_ttl_s: hold_ttl_s.unwrap_or(0) }
+pub(super) fn merge_rules(rules: &Rules, changes: RuleChanges) -> Rules {
+    let RuleChanges { hold_ttl_s, hold_lifetime_max_s, buyer_limit, shared_buyers, hold_seats_max, channels } = changes;
+    let channels = Some(channels);
+    let change = ChangeRules { hold_ttl_s, hold_lifetime_max_s, buyer_limit, hold_seats_max, shared_buyers, channels };
+    change.apply_to(rules, |_| true)
 }
 
 /// Asks the sale, and falls back on the catalogue, which lags but is readable by more roles.
@@ -304,8 +289,9 @@ fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Resul
         bail!("nothing was changed: specify at least one rule (see --help)");
     }
     let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
-    let rules = merge_rules(summary.rules, changes);
-    let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &rules)?;
+    let rules = merge_rules(&summary.rules, changes);
+    let change = ChangeRules::between(&summary.rules, &rules);
+    let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &change)?;
     warn_of_closed_channels(&rules);
     Output::new(&applied, tables::applied(&applied, "rules changed"))
 }

@@ -1,6 +1,7 @@
 //! `onsale ctl events revise` and `events capacity`: change the seating plan of an existing event.
 
 use std::fmt::Write as _;
+use std::path::Path;
 use std::time::Duration;
 
 use anyhow::Context as _;
@@ -53,6 +54,12 @@ pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::
         ..RevisePlan::default()
     };
     Ok(post(client, event, &request)?.changes.is_empty())
+}
+
+/// Returns whether a plan's file blocks seats that the event has on sale.
+pub(crate) fn blocks_more(client: &Client, event: u64, file: &Path) -> anyhow::Result<bool> {
+    let plan = Some(serde_json::from_slice(&plans::read(file)?)?);
+    Ok(post(client, event, &RevisePlan { plan, preview: true, ..RevisePlan::default() })?.newly_blocked > 0)
 }
 
 /// Finds a saved hall by its ID or unique name.

@@ -7,7 +7,7 @@ use anyhow::bail;
 use clap::Subcommand;
 use onsale_api::listing::Listing;
 use onsale_api::responses::{EventEntry, EventList};
-use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Unchanged};
+use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Skipped, Unchanged};
 use onsale_api::series::details::{DescribeSeries, SeriesDescription};
 use onsale_api::series::{
     self, ChangeSeries, CopiedEvent, CopyEvent, PerformanceFilter, Repetition, SeriesResult, SeriesState,
@@ -222,6 +222,10 @@ fn send_until_done(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) 
             unfinished(&result),
             tables::pluralise(result.performances.len(), "performance")
         );
+    }
+    if !result.performances.is_empty() && result.performances.iter().all(|row| row.outcome == Skipped) {
+        crate::print(output, json)?;
+        bail!("nothing was changed, because every selected performance was skipped. See the notes");
     }
     let mut rows = result.performances.iter();
     let is_changed = rows.any(|row| matches!(row.outcome, Created | Changed));

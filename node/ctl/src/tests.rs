@@ -74,18 +74,27 @@ fn all_blocked_seats_are_listed() {
 }
 
 #[test]
-fn channel_keeps_its_hold_time_unless_one_is_given() {
+fn channel_quotas_keep_what_is_omitted() {
     let channel = |channel, floor, cap, hold_ttl_s| Channel { channel, floor, cap, hold_ttl_s };
-    let before = Rules { channels: vec![channel(2, 1, None, 90), channel(4, 1, None, 0)], ..Rules::default() };
-    let line = "events rules 42 --channel 2:100:500 --channel 3:5 --channel 4:6:7:8 --channel 5:0::9";
+    let capped = [1, 3, 4, 6].map(|id| channel(id, 1, Some(10), 0));
+    let before =
+        Rules { channels: [&capped[..1], &[channel(2, 1, None, 90)], &capped[1..]].concat(), ..Rules::default() };
+    let line =
+        "events rules 42 --channel 2:100:500 --channel 3:5 --channel 4:6:7:8 --channel 5:0::9 --channel 6:0:none";
     let Noun::Events { verb: Events::Rules(rules) } = parse(line).unwrap().noun else {
         panic!("parsed as the wrong command");
     };
     assert_eq!(
-        super::events::merge_rules(before.clone(), rules.rules).channels,
-        vec![channel(2, 100, Some(500), 90), channel(3, 5, None, 0), channel(4, 6, Some(7), 8), channel(5, 0, None, 9),]
+        super::events::merge_rules(&before, rules.rules).channels,
+        vec![
+            channel(1, 1, Some(10), 0),
+            channel(2, 100, Some(500), 90),
+            channel(3, 5, Some(10), 0),
+            channel(4, 6, Some(7), 8),
+            channel(5, 0, None, 9),
+        ]
     );
-    let unchanged = super::events::merge_rules(before.clone(), Default::default());
+    let unchanged = super::events::merge_rules(&before, Default::default());
     assert_eq!(unchanged.channels, before.channels);
 }
 

@@ -31,7 +31,7 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
         && set.rules != RuleChanges::default()
     {
         let current: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
-        let is_same = events::merge_rules(current.rules.clone(), set.rules.clone()) == current.rules;
+        let is_same = events::merge_rules(&current.rules, set.rules.clone()) == current.rules;
         return is_same.then_some("the event already has these rules");
     }
     let (path, desired, reason) = event_goal(noun).or_else(|| cluster_goal(noun))?;

@@ -7,12 +7,12 @@
 
 use anyhow::{Context as _, bail};
 use onsale_api::requests::{
-    Beacon, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
+    Beacon, Ceiling, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
 use onsale_api::responses::{self, Applied, PassKeyList};
 use serde_json::json;
 
-use crate::args::{Ceiling, Enable, Queue, SetQueue};
+use crate::args::{Enable, Queue, SetQueue};
 use crate::client::Client;
 use crate::{Output, tables};
 
@@ -141,13 +141,8 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
         bail!("nothing was changed: specify at least one setting (see --help)");
     }
     update_settings(client, event, |settings| {
-        // `None` keeps a limit, and `Some(Ceiling(None))` removes it.
-        if let Some(Ceiling(ceiling)) = per_minute {
-            settings.per_minute = ceiling;
-        }
-        if let Some(Ceiling(ceiling)) = max_active {
-            settings.max_active = ceiling;
-        }
+        settings.per_minute = per_minute.or(settings.per_minute);
+        settings.max_active = max_active.or(settings.max_active);
         settings.hold_ms = hold_ms.unwrap_or(settings.hold_ms);
         settings.weights = weights;
     })
@@ -159,8 +154,8 @@ fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSett
     let mut settings = QueueSettings {
         paused: queue.paused,
         closed: queue.closed,
-        per_minute: queue.per_minute,
-        max_active: queue.at_the_desk_max,
+        per_minute: Some(Ceiling(queue.per_minute)),
+        max_active: Some(Ceiling(queue.at_the_desk_max)),
         hold_ms: queue.hold_ms,
         // An empty list keeps the lanes' current weights.
         weights: Vec::new(),

@@ -43,7 +43,7 @@ fn every_interface_creates_the_same_settings() {
     let [plan, file] = ["hall.json", "event.toml"].map(|name| directory.path().join(name));
     std::fs::write(&plan, HALL).unwrap();
     let keys = format!("organiser = '{OPERA}'\nstarts_at = {starts_at}\nplan = 'hall.json'\ndedupe = true");
-    std::fs::write(&file, format!("name = 'File'\n{keys}")).unwrap();
+    std::fs::write(&file, format!("name = 'File'\nanother = true\n{keys}")).unwrap();
 
     let by_query = create(&node, starts_ms);
     let plan_json: Value = serde_json::from_str(HALL).unwrap();
@@ -256,4 +256,60 @@ fn unlimited_personal_code_is_listed_with_its_fix() {
     assert_eq!(unsafe_kinds(&node, event), [""; 0]);
     let source = node.get(&path)["file"].to_string();
     assert!(source.contains("'all'") && source.contains("off = 50"), "{source}");
+}
+
+#[test]
+fn promo_code_must_differ_from_the_ids_of_ticket_types() {
+    let list =
+        "currency = 'EUR'\ntype = { id = 'press', codes = 'PRESS' }\nprices = { Front = 0, Middle = 0, Back = 0 }";
+    let public = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
+    let path = format!("/v1/events/{}/prices", create(&public, now_ms() + HOUR_MS));
+    let refused = public.call("PUT", &path, list);
+    assert!(refused.status == 400 && refused.text().contains("equals the ID"), "{}", refused.text());
+    public.put(&path, &list.replace("PRESS", "PRESS-7K4Q"));
+
+    let trial = TestNode::start();
+    let event = create(&trial, now_ms() + HOUR_MS);
+    trial.put(&format!("/v1/events/{event}/prices"), list);
+    assert_eq!(unsafe_kinds(&trial, event), ["visible_code"]);
+}
+
+#[test]
+fn limits_and_commissions_are_not_lifted_by_omission() {
+    let node = TestNode::start();
+    let event = create(&node, now_ms() + 3 * HOUR_MS);
+    let path = |tail: &str| format!("/v1/events/{event}{tail}");
+    let terms = || {
+        let row = node.get(&path("/sellers"))["sellers"][0].take();
+        json!([row["allotment"], row["percent"]])
+    };
+    node.put(&path("/prices"), PRICES);
+    node.put(&path("/rules"), r#"{"buyer_limit": 4}"#);
+    node.put(&path("/sellers/1"), r#"{"allotment": 10, "percent": "8"}"#);
+    for (tail, body) in [
+        ("/sellers/1", "{}"),
+        ("/rules", r#"{"channels": [{"channel": 2, "cap": 3}]}"#),
+        ("/policy", "transfer = 'none'"),
+        ("/policy?reset=true", ""),
+    ] {
+        node.put(&path(tail), body);
+        assert_eq!(terms(), json!([10, "8"]), "{tail}");
+    }
+    assert_eq!(node.get(&path(""))["rules"]["buyer_limit"], 4);
+    stdout_of(&mut ctl(&node, &format!("agents assign {event} --partner 1 --allotment none"))).unwrap();
+    assert_eq!(terms(), json!([null, "8"]));
+
+    let [lobby_at, opens_at] = [1, 2].map(|hours| rfc3339(now_ms() + hours * HOUR_MS));
+    let room = json!({ "lobby_at": lobby_at, "opens_at": opens_at, "per_minute": 60, "max_active": 9 });
+    node.post(&path("/queue"), &room.to_string());
+    node.put(&path("/queue"), r#"{"paused": true, "closed": false, "hold_ms": 250, "max_active": null}"#);
+    let room = node.get(&path("/queue"));
+    assert_eq!(json!([room["per_minute"], room["at_the_desk_max"]]), json!([60, null]));
+
+    let person = json!({ "email": "kim@example.org", "roles": ["auditor"], "until": "2099-01-01T00:00:00Z" });
+    node.post("/v1/team", &person.to_string());
+    let member = format!("/v1/team/{}", node.get("/v1/team")["members"][0]["key_id"].as_str().unwrap());
+    for (body, has_end) in [(r#"{"roles": ["sre"]}"#, true), (r#"{"roles": ["sre"], "until": null}"#, false)] {
+        assert_eq!(node.call("PUT", &member, body).json()["until"].is_string(), has_end, "{body}");
+    }
 }

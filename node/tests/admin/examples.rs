@@ -31,6 +31,8 @@ impl Example {
             let file = format!("{part}/{name}.toml");
             let text = std::fs::read_to_string(config.join(&file)).unwrap();
             let text = changes.iter().fold(text, |text, (from, to)| text.replace(from, to));
+            // A variant takes place at the same time as its example.
+            let text = if part == "events" && !changes.is_empty() { format!("another = true\n{text}") } else { text };
             std::fs::create_dir(dir.path().join(part)).unwrap();
             std::fs::write(dir.path().join(file), text).unwrap();
         }

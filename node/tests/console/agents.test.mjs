@@ -74,7 +74,7 @@ test("an organiser invites an agent to a series, and the agent sees only their o
   await dialog.locator("[name=percent]").fill("9");
   await manager.route(/\/sellers\/\d+/, (route) => route.fulfill({ status: 204 }));
   const [saved] = await Promise.all([manager.waitForRequest(/\/sellers\/\d+/), press(dialog, "Save")]);
-  assert.deepEqual(saved.postDataJSON(), { keep_allotment: true, percent: "9", per_ticket: "" });
+  assert.deepEqual(saved.postDataJSON(), { percent: "9" });
   await dialog.waitFor({ state: "hidden" });
   await go(manager, "#/agents");
   await press(manager, "Remove");

@@ -102,6 +102,18 @@ fn file_creates_and_updates_an_event() {
     let queue = node.ctl(&["queue", "show", &event]).unwrap();
     assert!(queue["per_minute"] == 30 && queue["fair"] == false, "{queue}");
 
+    // What cannot be applied is an error, and a corrected name does not sell the seats twice.
+    for (from, to, cause) in [
+        ("test_mode = true", "test_mode = false", "is in test mode"),
+        ("pass_tickets = 20", "pass_tickets = 19", "pass_tickets: cannot be changed"),
+        ("\nname = \"First night\"", "\nname = \"Premiere\"", "may be a new name"),
+    ] {
+        edit(&file, from, to);
+        let error = node.ctl(&apply).unwrap_err();
+        assert!(error.contains(cause), "{error}");
+        edit(&file, to, from);
+    }
+
     // A new start could mean a rescheduled event or an additional one, so the file must say which.
     edit(&file, "02-01T19:30", "02-02T19:30");
     let error = node.ctl(&apply).unwrap_err();

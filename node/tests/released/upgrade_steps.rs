@@ -24,6 +24,15 @@ pub fn prepare(release: Release, step: &mut Step) {
     if release == D47903F1 && step.call.ends_with("/bank-transfers/statement") {
         step.text = step.text.replace("2098-12-01,", "2026-09-01,");
     }
+    // These steps lift limits by leaving them out.
+    if step.call == "PUT /v1/events/{night}/queue" && step.body.get("per_minute").is_none() {
+        for limit in ["per_minute", "max_active"] {
+            step.body[limit] = serde_json::Value::Null;
+        }
+    }
+    if step.ctl.starts_with("events rules") {
+        step.ctl = step.ctl.replace("--channel 7:4::600", "--channel 7:4:none:600 --channel 8:0:none:0");
+    }
     // This program relies on refunds that last until the end.
     if step.call.ends_with("/terms/preview") {
         step.body["policy"]["values"]["returns"] = serde_json::json!({ "until": "end" });

@@ -24,6 +24,7 @@ function season(cluster, language) {
   return cluster.apply(
     cluster.write(`name = "Winter concerts (${language})"
     venue = "The playhouse"
+    another = true
     plan = "${source("config/plans/theatre.json")}"
     prices = "${cluster.write(prices)}"
     open = true

@@ -5,7 +5,7 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, anyhow, bail};
 use onsale_api::listing::Listing;
 use onsale_api::performance::{Details, named_zone};
-use onsale_api::requests::{self, Channel, EnableQueue, Note, QueueLane, Rules};
+use onsale_api::requests::{self, ChangeChannel, ChangeRules, EnableQueue, Note, QueueLane, Rules};
 use onsale_api::{price_list, timestamp};
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
@@ -25,7 +25,7 @@ pub struct EventFile {
     pub name: String,
     /// Identifies the event by ID instead.
     pub event: Option<u64>,
-    /// Allows creating the event although others have the same name.
+    /// Allows creating the event although others have the same name, or the same venue and start.
     #[serde(default)]
     pub another: bool,
     pub venue: Option<String>,
@@ -50,8 +50,8 @@ pub struct EventFile {
     pub prices: Option<PathBuf>,
     pub policy: Option<PathBuf>,
     pub note: Option<String>,
-    #[serde(default)]
-    pub rules: RuleOverrides,
+    #[serde(default, with = "RulesTable")]
+    pub rules: ChangeRules,
     #[serde(default, deserialize_with = "queue_table")]
     pub queue: Option<EnableQueue>,
     #[serde(default)]
@@ -65,6 +65,11 @@ pub struct EventFile {
 }
 
 impl EventFile {
+    /// Returns the rules of a new event.
+    pub fn first_rules(&self) -> Rules {
+        self.rules.apply_to(&Rules::default(), |_| false)
+    }
+
     pub fn details(&self) -> Details {
         Details {
             time_zone: self.time_zone.clone(),
@@ -126,32 +131,16 @@ fn queue_table<'de, D: Deserializer<'de>>(table: D) -> Result<Option<EnableQueue
     QueueTable::deserialize(table).map(Some)
 }
 
-/// The rules that the file overrides.
-#[derive(Clone, Debug, Default, Deserialize)]
-#[serde(deny_unknown_fields, default)]
-pub struct RuleOverrides {
+/// The `[rules]` table. Unlike the API's request, it has one name for each key.
+#[derive(Deserialize)]
+#[serde(remote = "ChangeRules", deny_unknown_fields)]
+struct RulesTable {
     hold_ttl_s: Option<u32>,
     hold_lifetime_max_s: Option<u32>,
     buyer_limit: Option<u32>,
     hold_seats_max: Option<u32>,
     shared_buyers: Option<bool>,
-    channels: Option<Vec<Channel>>,
-}
-
-impl RuleOverrides {
-    pub fn apply_to(&self, current: &Rules) -> Rules {
-        let (new, old) = (self.clone(), current.clone());
-        let mut rules = Rules {
-            hold_ttl_s: new.hold_ttl_s.unwrap_or(old.hold_ttl_s),
-            hold_lifetime_max_s: new.hold_lifetime_max_s.unwrap_or(old.hold_lifetime_max_s),
-            buyer_limit: new.buyer_limit.unwrap_or(old.buyer_limit),
-            hold_seats_max: new.hold_seats_max.unwrap_or(old.hold_seats_max),
-            shared_buyers: new.shared_buyers.unwrap_or(old.shared_buyers),
-            channels: new.channels.unwrap_or(old.channels),
-        };
-        rules.channels.sort_by_key(|channel| channel.channel);
-        rules
-    }
+    channels: Option<Vec<ChangeChannel>>,
 }
 
 /// The desired state of an event: its file, and the content of the files that it refers to.
@@ -162,6 +151,8 @@ pub struct DesiredEvent {
     /// The number of seats and standing places in the plan.
     pub places: u32,
     pub map: SeatMap,
+    /// Whether the plan keeps seats off sale.
+    pub blocks_seats: bool,
     pub prices: Option<Prices>,
     /// The policy's text. Only the cluster can check it, because it refers to partners and destinations.
     pub policy: Option<String>,
@@ -201,7 +192,7 @@ pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> any
     let prices = spec.prices.as_ref();
     let prices = prices.map(|prices| read_prices(&dir.join(prices), &parsed.seat_map));
     let places = parsed.report.seats + parsed.report.standing;
-    let channels = spec.rules.apply_to(&Rules::default()).channels;
+    let channels = spec.first_rules().channels;
     // A channel's floor is the number of places reserved for it.
     let floors: u64 = channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors > places.into() {
@@ -211,6 +202,7 @@ pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> any
     Ok(DesiredEvent {
         source,
         places,
+        blocks_seats: !parsed.blocked.is_empty(),
         map: parsed.seat_map,
         prices: prices.transpose()?,
         policy: policy.transpose()?,
@@ -243,7 +235,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
     if let Some(listing) = &spec.listing {
         requests::listing(0, listing.clone(), None).map_err(|problem| anyhow!("listing: {}", problem.detail))?;
     }
-    if spec.another && spec.starts_at.is_none() {
+    if spec.another && spec.starts_at.is_none() && spec.season.is_empty() {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
     if spec.queue.is_some() && spec.open {

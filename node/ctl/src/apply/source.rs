@@ -12,6 +12,11 @@ pub struct Source {
 }
 
 impl Source {
+    /// Returns whether `[queue]` has a key, as opposed to leaving it at its default.
+    pub(crate) fn has_queue_key(&self, key: &str) -> bool {
+        onsale_prices::policy::has_key(&self.text, &["queue", key])
+    }
+
     /// Expects a message that starts with its key, such as `rules.hold_ttl_s`.
     pub(crate) fn locate(&self, error: impl Into<anyhow::Error>) -> anyhow::Error {
         let cause = match error.into().downcast::<Problem>() {

@@ -7,16 +7,17 @@ use std::collections::HashSet;
 use std::fmt;
 use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::bail;
+use anyhow::{anyhow, bail};
 use onsale_api::listing::Listing;
-use onsale_api::requests::{ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
+use onsale_api::requests::{Ceiling, ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
-use onsale_api::{local_time, price_list, timestamp};
+use onsale_api::{local_time, policy_file, price_list, timestamp};
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
 
 use super::file::{DesiredEvent, Prices};
 use super::performance;
+use super::source::Source;
 use crate::client::Client;
 
 /// One change to make.
@@ -53,15 +54,8 @@ pub enum Step {
     MoveQueue(MoveQueue),
     Admission(QueueSettings),
     Fair(bool),
-    HighDemand,
+    HighDemand(bool),
     Open,
-}
-
-#[derive(Debug, Default)]
-pub struct Plan {
-    pub steps: Vec<Step>,
-    /// Descriptions of differences that cannot be applied.
-    pub skipped: Vec<String>,
 }
 
 impl fmt::Display for Step {
@@ -116,7 +110,7 @@ impl fmt::Display for Step {
             Step::Fair(is_fair) => {
                 write!(f, "switch the waiting room's fairness {}", if *is_fair { "on" } else { "off" })
             }
-            Step::HighDemand => write!(f, "switch high demand on"),
+            Step::HighDemand(is_on) => write!(f, "switch high demand {}", if *is_on { "on" } else { "off" }),
             Step::Season(name) => write!(f, "add it to the season {name:?}"),
             Step::Open => write!(f, "open the sale"),
         }
@@ -142,10 +136,9 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
 }
 
 /// Plans the creation of a new event.
-pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
+pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Vec<Step>> {
     let DesiredEvent { spec, prices, .. } = desired;
-    let rules = spec.rules.apply_to(&Rules::default());
-    rules.into_domain(spec.test_mode)?;
+    spec.first_rules().into_domain(spec.test_mode)?;
     if let Some(starts_at) = &spec.starts_at
         && !is_future(starts_at)?
     {
@@ -163,8 +156,7 @@ pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Plan> {
     let opens_at = spec.sale_opens_at.clone().filter(|time| !time.is_empty());
     let open_now = spec.open.then_some(Step::Open);
     steps.extend(opens_at.map(Step::OpenAt).or(open_now));
-    let skipped = Vec::new();
-    Ok(Plan { steps, skipped })
+    Ok(steps)
 }
 
 fn is_future(time: &str) -> anyhow::Result<bool> {
@@ -180,25 +172,27 @@ fn enable_queue(queue: &EnableQueue) -> anyhow::Result<Step> {
     Ok(Step::EnableQueue(queue.clone()))
 }
 
-/// Plans the update of an existing event.
-pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<Plan> {
-    let DesiredEvent { spec, .. } = desired;
-    let id = event.entry.event_id;
+/// Fails if the file's test mode or seating plan differs from the event's, because it cannot change them.
+fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<()> {
+    let (id, plan) = (event.entry.event_id, desired.plan.display());
     if u64::from(desired.places) != event.seats.total {
         bail!(
-            "event {id} has {} places, but {} has {}. Change its seating plan with \
+            "event {id} has {} places, but {plan} has {}. Change its seating plan with \
              `onsale ctl events revise`. To create a new event, use another name or start time",
             event.seats.total,
-            desired.plan.display(),
             desired.places
         );
     }
-    // Note the differences that cannot be applied.
-    let mut plan = Plan::default();
-    if spec.test_mode != event.entry.test_mode {
-        let mode = if event.entry.test_mode { "on" } else { "off" };
-        let note = format!("test mode is {mode}, and a file can set it only when an event is created");
-        plan.skipped.push(note);
+    if desired.spec.test_mode != event.entry.test_mode {
+        let reason = if event.entry.test_mode {
+            format!(
+                "event {id} is in test mode, and a file does not end that, because it deletes the orders. Leave test \
+                 mode on the event's checklist or with `POST /v1/events/{id}/leave-test-mode`, or set `test_mode = true`"
+            )
+        } else {
+            format!("event {id} is real, and cannot return to test mode. Remove the key")
+        };
+        return Err(desired.source.locate(anyhow!("test_mode: {reason}")));
     }
     let current: onsale_api::revision::EventLayout = client.get(&format!("/v1/events/{id}/layout"))?;
     let is_same = if current.plan_version == 0 {
@@ -206,13 +200,43 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     } else {
         crate::revision::has_places(client, id, &desired.map)?
     };
-    if !is_same {
-        let note = "the seating plan, whose categories, sections, rows or seat numbers differ from the \
-             file";
-        plan.skipped.push(note.to_owned());
-    }
+    let difference = if !is_same {
+        "has other categories, sections, rows or seat numbers than"
+    } else if desired.blocks_seats && crate::revision::blocks_more(client, id, &desired.plan)? {
+        "blocks seats that are on sale in"
+    } else {
+        return Ok(());
+    };
+    bail!(
+        "{plan} {difference} event {id}. Apply it with `onsale ctl events revise {id} --plan {plan}`, or change it to \
+         match the event"
+    )
+}
+
+/// Returns the invited partners, whose allotments and commissions stay unless the file names them.
+fn invited_partners(client: &Client, event: u64) -> anyhow::Result<Vec<InvitedPartner>> {
+    let mut list: serde_json::Value = client.get(&format!("/v1/events/{event}/sellers"))?;
+    let mut partners: Vec<InvitedPartner> = serde_json::from_value(list["sellers"].take())?;
+    partners.retain(|it| it.invited_to.is_some());
+    Ok(partners)
+}
+
+#[derive(serde::Deserialize)]
+struct InvitedPartner {
+    partner_id: u32,
+    name: String,
+    channel: Option<u16>,
+    invited_to: Option<String>,
+}
+
+/// Plans the update of an existing event. Fails if the file states something that cannot be applied.
+pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<Vec<Step>> {
+    let DesiredEvent { spec, source, .. } = desired;
+    let id = event.entry.event_id;
+    check_fixed_parts(client, desired, event)?;
+    let invited = invited_partners(client, id)?;
     // Plan the details, rules, prices, policy and waiting room, in the order in which they are applied.
-    let steps = &mut plan.steps;
+    let mut steps = Vec::new();
     let mut change = Box::new(performance::difference(spec, &event.entry));
     // An opening time in the past opens the sale at once, so defer it until the prices and the policy are set.
     let opens_at = change
@@ -220,7 +244,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         .take_if(|time| event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false)));
     let has_buyers = event.orders > 0;
     steps.extend((*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }));
-    let mut to = spec.rules.apply_to(&event.rules);
+    let mut to = spec.rules.apply_to(&event.rules, |channel| invited.iter().any(|it| it.channel == Some(channel)));
     // High demand caps the buyer limit, where 0 means unlimited. The file's rules must not lift that cap.
     let limit = u32::from(onsale_domain::waiting_room::options::HIGH_DEMAND_TICKETS);
     if spec.queue.as_ref().is_some_and(|queue| queue.high_demand) && !(1..=limit).contains(&to.buyer_limit) {
@@ -239,7 +263,12 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     }
     if let Some(text) = &desired.policy {
         let current: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
-        let is_same = current["source"] == **text;
+        let stored = current["source"].as_str().unwrap_or_default();
+        let partners = Vec::from_iter(invited.into_iter().map(|it| (it.partner_id, it.name)));
+        let is_same = policy_file::keep_sellers(text, stored, &partners) == stored;
+        if !is_same && policy_file::is_empty(text) && !policy_file::is_empty(stored) {
+            return Err(source.locate(anyhow!("policy: {}", onsale_units::message!("terms.empty_policy"))));
+        }
         let is_moved = performance::is_rescheduled(spec, &event.entry);
         let policy = Step::Policy(text.clone());
         if is_moved {
@@ -265,31 +294,32 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         let current: Option<Queue> = client.get_optional("NO_ROOM", &path)?;
         match current {
             Some(current) => {
-                check_fixed_settings(queue, &current).map_err(|error| desired.source.locate(error))?;
+                check_fixed_settings(queue, &current, source).map_err(|error| source.locate(error))?;
                 steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
-                steps.extend(changed_admission(queue, &current).map(Step::Admission));
+                steps.extend(changed_admission(queue, &current, source).map(Step::Admission));
                 steps.extend(queue.fair.filter(|fair| *fair != current.fair).map(Step::Fair));
-                steps.extend((queue.high_demand && !current.high_demand).then_some(Step::HighDemand));
-                plan.skipped.extend(queue_mismatches(queue, &current));
+                let switches = source.has_queue_key("high_demand") && queue.high_demand != current.high_demand;
+                steps.extend(switches.then_some(Step::HighDemand(queue.high_demand)));
             }
             None if event.phase == "announced" => {
                 steps.push(enable_queue(queue).map_err(|error| desired.source.locate(error))?)
             }
             None => {
                 let phase = &event.phase;
-                let note = format!("the sale is already {phase}, so a waiting room cannot be added");
-                plan.skipped.push(note);
+                let reason =
+                    format!("the sale is already {phase}, so a waiting room cannot be added. Remove the table");
+                return Err(source.locate(anyhow!("queue: {reason}")));
             }
         }
     }
-    plan.steps.extend(opens_at.map(Step::OpenAt));
+    steps.extend(opens_at.map(Step::OpenAt));
     // `open = true` opens the sale now only if no opening is scheduled.
     let stored_opening = event.entry.sale_opens_at.as_ref();
     let scheduled_opening = spec.sale_opens_at.as_ref().or(stored_opening);
     if spec.open && event.phase == "announced" && scheduled_opening.is_none_or(String::is_empty) {
-        plan.steps.push(Step::Open);
+        steps.push(Step::Open);
     }
-    Ok(plan)
+    Ok(steps)
 }
 
 fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
@@ -301,6 +331,7 @@ fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
             let mut rows = section.rows.iter().zip(&old.rows);
             section.name == old.name
                 && section.rows.len() == old.rows.len()
+                && (!section.rows.is_empty() || (section.capacity, section.category) == (old.capacity, old.category))
                 && rows.all(|(row, old)| {
                     let seats = row.seats.iter().map(|seat| (&seat.number, seat.category));
                     let old_seats = old.seats.iter().map(|seat| (&seat.number, seat.category));
@@ -381,16 +412,17 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
 }
 
 /// Fails if the file gives a waiting room another value for something that is fixed once it is enabled.
-fn check_fixed_settings(desired: &EnableQueue, current: &Queue) -> anyhow::Result<()> {
+fn check_fixed_settings(desired: &EnableQueue, current: &Queue, source: &Source) -> anyhow::Result<()> {
     let members = |lane: &QueueLane| (lane.channel, lane.class);
     let same_lanes = desired.lanes.iter().map(members).eq(current.lanes.iter().map(|lane| members(&lane.rules)));
-    // A default value may stand for an omitted key. High demand overrides the tickets per pass and the lanes.
+    // High demand overrides the tickets per pass and the lanes.
     for (key, is_same) in [
-        ("pass_ttl_s", [current.pass_life_s, EnableQueue::default_pass_ttl_s()].contains(&desired.pass_ttl_s)),
-        ("beacon", !desired.beacon || current.beacon),
+        ("pass_ttl_s", desired.pass_ttl_s == current.pass_life_s),
+        ("pass_tickets", current.high_demand || desired.pass_tickets == Some(current.pass_tickets)),
+        ("beacon", desired.beacon == current.beacon),
         ("lanes", current.high_demand || desired.lanes.is_empty() || same_lanes),
     ] {
-        if !is_same {
+        if !is_same && source.has_queue_key(key) {
             bail!("{key}: cannot be changed once the waiting room is enabled. Restore its value, or remove the key");
         }
     }
@@ -398,46 +430,25 @@ fn check_fixed_settings(desired: &EnableQueue, current: &Queue) -> anyhow::Resul
 }
 
 /// Returns the waiting room's admission limits and lane weights with the file's values, if that changes any.
-fn changed_admission(desired: &EnableQueue, current: &Queue) -> Option<QueueSettings> {
+fn changed_admission(desired: &EnableQueue, current: &Queue, source: &Source) -> Option<QueueSettings> {
     let weights = Vec::from_iter(desired.lanes.iter().map(|lane| lane.weight));
     let keeps_weights = current.high_demand || weights.iter().eq(current.lanes.iter().map(|lane| &lane.rules.weight));
     let before = QueueSettings {
         paused: current.paused,
         closed: current.closed,
-        per_minute: current.per_minute,
-        max_active: current.at_the_desk_max,
+        per_minute: Some(Ceiling(current.per_minute)),
+        max_active: Some(Ceiling(current.at_the_desk_max)),
         hold_ms: current.hold_ms,
         weights: Vec::new(),
     };
     let after = QueueSettings {
-        per_minute: desired.per_minute.or(before.per_minute),
-        max_active: desired.max_active.or(before.max_active),
-        hold_ms: if desired.hold_ms == EnableQueue::default_hold_ms() { before.hold_ms } else { desired.hold_ms },
+        per_minute: Some(Ceiling(desired.per_minute.or(current.per_minute))),
+        max_active: Some(Ceiling(desired.max_active.or(current.at_the_desk_max))),
+        hold_ms: if source.has_queue_key("hold_ms") { desired.hold_ms } else { before.hold_ms },
         weights: if keeps_weights { Vec::new() } else { weights },
         ..before
     };
     (after != before).then_some(after)
-}
-
-/// Describes the remaining differences, in which the file has a default or the waiting room has adapted itself.
-fn queue_mismatches(desired: &EnableQueue, current: &Queue) -> Vec<String> {
-    let checks = [
-        (
-            desired.high_demand || !current.high_demand,
-            "high demand is on. Switch it off with `onsale ctl queue high-demand --off`",
-        ),
-        (
-            desired.hold_ms != EnableQueue::default_hold_ms() || desired.hold_ms == current.hold_ms,
-            "the waiting room's hold_ms. Reset it with `onsale ctl queue set`",
-        ),
-        (
-            (desired.pass_ttl_s, desired.beacon) == (current.pass_life_s, current.beacon)
-                && (current.high_demand || desired.pass_tickets.is_none_or(|tickets| tickets == current.pass_tickets)),
-            "the waiting room's passes and beacon, which can only be set when it is enabled",
-        ),
-    ];
-    let checks = checks.into_iter().filter(|(is_same, _)| !is_same);
-    checks.map(|(_, note)| note.to_owned()).collect()
 }
 
 fn changed_times(desired: &EnableQueue, current: &Queue) -> Option<MoveQueue> {

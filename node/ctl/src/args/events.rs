@@ -4,7 +4,7 @@ use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
 use onsale_api::performance::Details;
-use onsale_api::requests::{PricedCategory, Span};
+use onsale_api::requests::{ChangeChannel, PricedCategory, Span};
 
 #[derive(Subcommand, Debug)]
 pub enum Events {
@@ -400,17 +400,10 @@ pub struct RuleChanges {
     #[arg(long)]
     pub hold_seats_max: Option<u32>,
     /// Channel quota as `CHANNEL:FLOOR[:CAP[:TTL_S]]`, such as 2:100:500. FLOOR seats are reserved, CAP is the maximum,
-    /// and TTL_S is the hold time (0 uses the event's). Can be repeated. Replaces all existing quotas.
+    /// or `none`, and TTL_S is the hold time (0 uses the event's). Can be repeated. What you omit stays as it is, as do
+    /// other channels.
     #[arg(long = "channel", value_parser = channel)]
-    pub channels: Vec<ChannelChange>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ChannelChange {
-    pub channel: u16,
-    pub floor: u32,
-    pub cap: Option<u32>,
-    pub hold_ttl_s: Option<u32>,
+    pub channels: Vec<ChangeChannel>,
 }
 
 /// A selection of seats, by name or by number.
@@ -454,7 +447,7 @@ fn priced(text: &str) -> Result<PricedCategory, String> {
 }
 
 /// Parses `2:100`, `2:100:500`, `2:100:500:60` or `2:100::60`.
-fn channel(text: &str) -> Result<ChannelChange, String> {
+fn channel(text: &str) -> Result<ChangeChannel, String> {
     let invalid = || format!("{text:?} is not CHANNEL:FLOOR[:CAP[:TTL_S]]");
     let mut parts = text.split(':');
     let channel = parts.next().and_then(|part| part.parse().ok());
@@ -463,14 +456,14 @@ fn channel(text: &str) -> Result<ChannelChange, String> {
     let number = |part: &str| part.parse::<u32>().map_err(|_| invalid());
     let cap = match cap {
         Some("") if ttl_s.is_some() => None,
-        cap => cap.map(number).transpose()?,
+        cap => cap.map(str::parse).transpose().map_err(|_| invalid())?,
     };
     if parts.next().is_some() {
         return Err(invalid());
     }
-    Ok(ChannelChange {
+    Ok(ChangeChannel {
         channel: channel.ok_or_else(invalid)?,
-        floor: floor.ok_or_else(invalid)?,
+        floor: Some(floor.ok_or_else(invalid)?),
         cap,
         hold_ttl_s: ttl_s.map(number).transpose()?,
     })

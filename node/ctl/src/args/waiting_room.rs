@@ -6,7 +6,7 @@
 use std::path::PathBuf;
 
 use clap::{Args as ClapArgs, Subcommand};
-use onsale_api::requests::{QueueLane, TrustPurpose};
+use onsale_api::requests::{Ceiling, QueueLane, TrustPurpose};
 
 #[derive(Subcommand, Debug)]
 pub enum Queue {
@@ -173,10 +173,10 @@ pub struct SetQueue {
     /// Event ID or unique name.
     pub event: u64,
     /// Maximum number of visitors admitted per minute. Use `none` for no limit.
-    #[arg(long, value_parser = ceiling)]
+    #[arg(long)]
     pub per_minute: Option<Ceiling>,
     /// Maximum number of admitted visitors with an unused pass. Use `none` for no limit.
-    #[arg(long, value_name = "VISITORS", value_parser = ceiling)]
+    #[arg(long, value_name = "VISITORS")]
     pub max_active: Option<Ceiling>,
     /// Slow admissions while the p99 latency of holds exceeds this many milliseconds.
     #[arg(long)]
@@ -184,20 +184,6 @@ pub struct SetQueue {
     /// Lane weights in the order of `queue show`, such as 3,1.
     #[arg(long, value_delimiter = ',')]
     pub weights: Vec<u16>,
-}
-
-/// An upper limit. `None` means unlimited.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Ceiling(pub Option<u32>);
-
-fn ceiling(text: &str) -> Result<Ceiling, String> {
-    match text {
-        "none" => Ok(Ceiling(None)),
-        number => number
-            .parse()
-            .map(|number| Ceiling(Some(number)))
-            .map_err(|_| format!("{text:?} is not a valid limit: use a number or `none`")),
-    }
 }
 
 fn lane(text: &str) -> Result<QueueLane, String> {

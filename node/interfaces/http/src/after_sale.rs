@@ -21,7 +21,7 @@ use crate::route_table::RouteTable;
 #[rustfmt::skip] // A table.
 pub fn routes(routes: &mut RouteTable) {
     routes.put("/v1/events/{event_id}/policy", needs(ManageEvents), set_policy)
-        .file_body("text/plain").response::<Applied>()
+        .query::<PolicyQuery>().file_body("text/plain").response::<Applied>()
         .summary("Sets the event policy from a TOML file: entry, refunds, resale, commission and \
              notifications.");
     routes.get("/v1/events/{event_id}/policy", needs(ReadMoney), policy)
@@ -72,11 +72,19 @@ pub(crate) async fn apply_service(call: &Call, service: Service) -> Response {
     call.reply(move |admin| async move { admin.run_service(event_id, key, service).await }).await
 }
 
+#[derive(serde::Deserialize, schemars::JsonSchema)]
+struct PolicyQuery {
+    /// Lets an empty file return the event to the default rules.
+    #[serde(default)]
+    reset: bool,
+}
+
 async fn set_policy(call: Call) -> Response {
+    let PolicyQuery { reset } = call.query()?;
     let (event_id, key, file) = (call.event_id()?, call.key, call.body.clone());
     let caller = call.caller()?;
     onsale_api::price_list::check_uploaded_policy(&file)?;
-    call.reply(move |admin| async move { admin.upload_policy(&caller, event_id, key, &file).await }).await
+    call.reply(move |admin| async move { admin.upload_policy(&caller, event_id, key, &file, reset).await }).await
 }
 
 async fn policy(call: Call) -> Response {

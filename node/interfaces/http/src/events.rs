@@ -7,7 +7,7 @@ use actix_web::{HttpMessage, HttpResponse};
 use onsale_admin::Admin;
 use onsale_api::operation::{Answer, NewEvent, Operator};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{ChangeEvent, CreateEvent, CreateEventQuery, Note, Rules};
+use onsale_api::requests::{ChangeEvent, ChangeRules, CreateEvent, CreateEventQuery, Note};
 use onsale_api::responses::{self, Applied};
 use onsale_auth::role::Right::*;
 use onsale_domain::command::Command;
@@ -77,8 +77,8 @@ pub fn routes(routes: &mut RouteTable) {
         .body::<Note>().response::<Applied>()
         .summary("Sets the note for the box office.");
     routes.put("/v1/events/{event_id}/rules", needs(ManageEvents), set_rules)
-        .body::<Rules>().response::<Applied>()
-        .summary("Sets hold times, limits and quotas.");
+        .body::<ChangeRules>().response::<Applied>()
+        .summary("Changes hold times, limits and quotas. Omitted ones stay as they are.");
 }
 
 /// Creates an event. The seating plan is a field of the JSON body, or the whole body if the query names the event.
@@ -301,8 +301,8 @@ pub async fn set_note(call: Call) -> Response {
 }
 
 pub async fn set_rules(call: Call) -> Response {
-    let rules = call.json::<Rules>()?.into_domain(false)?;
-    with_event(call, move |admin, event_id, key| async move { admin.set_rules(event_id, key, rules).await }).await
+    let rules = call.json::<ChangeRules>()?;
+    with_event(call, move |admin, event_id, key| async move { admin.change_rules(event_id, key, rules).await }).await
 }
 
 /// Applies a command to the event in the path.

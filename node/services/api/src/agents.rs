@@ -3,6 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use crate::requests::Ceiling;
 use crate::team::{MemberLink, TeamMember};
 
 #[derive(Serialize, JsonSchema)]
@@ -75,24 +76,26 @@ pub struct SellerScope {
     pub series: bool,
 }
 
-/// A partner's allotment and commission. What is omitted is removed, unless it is kept.
+/// A partner's allotment and commission. What is omitted stays as it is on each date.
 #[derive(Clone, Debug, Serialize, Deserialize, JsonSchema, clap::Args)]
 #[serde(deny_unknown_fields)]
 pub struct SellerTerms {
-    /// The most places that the partner can hold and sell on each date. Defaults to no limit.
+    /// The most places that the partner can hold and sell on each date. `none`, or null in JSON, lifts the limit.
     #[arg(long)]
-    pub allotment: Option<u32>,
-    /// The commission as a percentage of the tickets' price without tax, such as 7.5.
+    #[serde(default, deserialize_with = "crate::requests::stated", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<u32>")]
+    pub allotment: Option<Ceiling>,
+    /// The commission as a percentage of the tickets' price without tax, such as 7.5. 0 removes it.
     #[arg(long)]
     pub percent: Option<String>,
-    /// A fixed commission for each ticket, such as 0.50.
+    /// A fixed commission for each ticket, such as 0.50. 0 removes it.
     #[arg(long)]
     pub per_ticket: Option<String>,
-    /// Leave each date's allotment as it is.
+    /// Leave each date's allotment as it is. This is the default.
     #[arg(long)]
     #[serde(default)]
     pub keep_allotment: bool,
-    /// Leave each date's commission as it is.
+    /// Leave each date's commission as it is. This is the default.
     #[arg(long)]
     #[serde(default)]
     pub keep_commission: bool,
@@ -134,6 +137,8 @@ pub struct EventSeller {
     pub may_sell: bool,
     /// `series`, `event` or null.
     pub invited_to: Option<&'static str>,
+    /// The sales channel whose cap is the allotment.
+    pub channel: u16,
     pub allotment: Option<u32>,
     /// The places that are held or sold in its channel.
     pub used: u32,

@@ -33,6 +33,7 @@ pub mod pairing;
 pub mod partner_webhooks;
 pub mod performance;
 pub mod platform_problems;
+pub mod policy_file;
 pub mod price_list;
 pub mod price_preview;
 pub mod prices;

@@ -5,6 +5,7 @@
 mod after_sale;
 mod box_office;
 mod catalogue;
+mod ceiling;
 mod check_in;
 mod clock;
 mod emails;
@@ -40,6 +41,8 @@ pub use self::after_sale::{
 pub use self::box_office::CounterTrip;
 pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
+pub use self::ceiling::Ceiling;
+pub(crate) use self::ceiling::stated;
 pub use self::check_in::{Redeem, UPLOAD_MAX, Upload, gate_name};
 pub use self::clock::ConfirmClock;
 pub use self::emails::{EmailPart, EmailQuery, TestMessage};
@@ -54,7 +57,7 @@ pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
 pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 pub use self::reinstate::{Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats};
 pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
-pub use self::rules::{Channel, Rules};
+pub use self::rules::{ChangeChannel, ChangeRules, Channel, Rules};
 pub use self::search::SearchQuery;
 pub use self::seats::{Note, RECORD_SEATS_MAX, SEATS_MAX, SeatList, Span};
 pub use self::shedding::{SetBreaker, SetShedding};

@@ -63,8 +63,10 @@ pub struct EditMember {
     #[serde(default)]
     pub name: String,
     pub roles: Vec<String>,
-    /// When the member's access ends. Defaults to never.
-    pub until: Option<String>,
+    /// When the member's access ends, or null for never. If omitted, it stays as it is.
+    #[serde(default, deserialize_with = "crate::requests::stated")]
+    #[schemars(with = "Option<String>")]
+    pub until: Option<Option<String>>,
 }
 
 #[derive(Default, Deserialize, JsonSchema)]

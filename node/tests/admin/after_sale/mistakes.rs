@@ -48,7 +48,8 @@ fn mistakes_are_reported_with_their_line_and_cause() {
     assert_warns(policy, &early_entry, "before the event starts");
     assert_reported(policy, "entry.doors = 'north, south'", false, "one door");
     assert_reported(policy, "returns.exchange.before = 0", false, "would end all refunds");
-    assert_warns(policy, "# No rules", "the policy is empty");
+    assert_reported(policy, "# No rules", false, "--reset");
+    assert_warns("policy set EVENT --reset", "", "only the default rules");
 
     let expired_key = "keys add --role sre --until 2020-01-01T00:00Z";
     assert_warns(expired_key, "", "has passed");

@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail};
-use onsale_api::requests::{EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose};
+use onsale_api::requests::{Ceiling, EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose};
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
 use onsale_audit::export::{self, SignedCheckpoint};
@@ -288,9 +288,9 @@ impl Api {
         let settings = QueueSettings {
             paused: true,
             closed: queue.closed,
-            per_minute: queue.per_minute,
+            per_minute: Some(Ceiling(queue.per_minute)),
             // The limit on the number of admitted visitors with an unused pass.
-            max_active: queue.at_the_desk_max,
+            max_active: Some(Ceiling(queue.at_the_desk_max)),
             hold_ms: queue.hold_ms,
             weights: Vec::new(),
         };

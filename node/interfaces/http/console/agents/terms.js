@@ -51,13 +51,14 @@ export async function assign({ reload }, { partner_id, name }, events, chosen) {
     async ({ allotment, percent, per_ticket }, key) => {
       const series = dates.value.endsWith("s");
       // A date may have terms of its own, so only what was edited goes to the whole series.
-      const [keepsAllotment, ...keepsCommission] = [...terms.querySelectorAll("input")].map(
-        (box) => series && hasSeries && box.value === box.defaultValue,
+      const edited = [...terms.querySelectorAll("input")].filter(
+        (box) => !(series && hasSeries) || box.value !== box.defaultValue,
       );
-      const body = {
-        ...(keepsAllotment ? { keep_allotment: true } : { allotment: allotment ? Number(allotment) : undefined }),
-        ...(keepsCommission.every(Boolean) ? { keep_commission: true } : { percent, per_ticket }),
-      };
+      const body = Object.fromEntries(
+        Object.entries({ allotment: allotment ? Number(allotment) : null, percent, per_ticket }).filter(([key]) =>
+          edited.some((box) => box.name === key),
+        ),
+      );
       await send("PUT", withQuery(`${path()}/${partner_id}`, { series }), body, key);
       notify(t("done"));
       reload();

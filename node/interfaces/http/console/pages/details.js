@@ -294,6 +294,12 @@ function rulesCard(page) {
         floor: Number(formData[`floor-${at}`]),
         cap: formData[`cap-${at}`] ? Number(formData[`cap-${at}`]) : null,
       }));
+      // A partner's allotment ends only on request, so a removed row is stated too.
+      for (const { channel } of rules.channels) {
+        if (!channels.some((row) => row.channel === channel)) {
+          channels.push({ channel, floor: 0, cap: null, hold_ttl_s: 0 });
+        }
+      }
       await send(
         "PUT",
         `${page.path}/rules`,

@@ -75,11 +75,7 @@ function readSettings(formData, until) {
     name: formData.name,
     roles,
     until:
-      formData.day === dayOf(until)
-        ? until
-        : formData.day
-          ? toTimestamp(`${formData.day}T23:59`, browserZone)
-          : undefined,
+      formData.day === dayOf(until) ? until : formData.day ? toTimestamp(`${formData.day}T23:59`, browserZone) : null,
   };
 }
 

@@ -6,7 +6,7 @@ use onsale_actors::SaleHandle;
 use onsale_api::debt_kind::DebtKind;
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
-use onsale_api::{price_list, responses, stored_policy, timestamp};
+use onsale_api::{policy_file, price_list, responses, stored_policy, timestamp};
 use onsale_cluster::map::SaleEntry;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::Service;
@@ -54,6 +54,7 @@ impl Admin {
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
+        resets: bool,
     ) -> Answer<responses::Applied> {
         let text = price_list::policy_text(file)?;
         let lists = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
@@ -65,7 +66,26 @@ impl Admin {
                  `refund_tiers = []` for none";
             return Err(Problem::bad_request(reason).into());
         }
-        self.set_policy(caller, event_id, key, file).await
+        self.leading_replica(event_id)?;
+        let _guard = self.event_locks.lock(event_id).await;
+        let source = self.complete_policy(event_id, text, resets).await?;
+        self.put_policy(caller, event_id, key, source).await
+    }
+
+    /// Adds the terms of invited partners to a file that leaves them out. Refuses an empty file that would remove a
+    /// policy, unless the caller `resets` it.
+    pub(super) async fn complete_policy(&self, event_id: u64, text: String, resets: bool) -> Answer<String> {
+        let stored = self.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
+        let invited = Vec::from_iter(self.invited_partners(event_id)?.into_iter().map(|it| (it.id, it.name)));
+        let complete = move || {
+            let stored = stored_policy::convert_text(&stored.source);
+            let source = policy_file::keep_sellers(&text, &stored, &invited);
+            if !resets && source != stored && policy_file::is_empty(&text) && !policy_file::is_empty(&stored) {
+                return Err(Problem::bad_request(onsale_units::message!("terms.empty_policy")));
+            }
+            Ok(source)
+        };
+        Ok(self.parse(event_id, complete).await??)
     }
 
     pub async fn set_policy(

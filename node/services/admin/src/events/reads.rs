@@ -10,7 +10,7 @@ use onsale_actors::sales::encode_sale;
 use onsale_api::operation::{Answer, Dump, Layout, Operator};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
-use onsale_api::requests::{Channel, Rules, Span};
+use onsale_api::requests::{Rules, Span};
 use onsale_api::responses::{self, Feed};
 use onsale_api::text::time_text;
 use onsale_api::timestamp;
@@ -18,7 +18,6 @@ use onsale_cluster::map::{SaleEntry, SaleState};
 use onsale_domain::Purpose;
 use onsale_domain::change::SeatState;
 use onsale_domain::ids::{Revision, SaleId};
-use onsale_domain::rules::SaleRules;
 use onsale_engine::routing::Router as _;
 use onsale_engine::timeline::{EventIndex, View};
 use onsale_proto::channel::v1::SeatMap;
@@ -165,7 +164,7 @@ impl Admin {
             seats,
             holds: counts.holds as u64,
             orders: counts.orders as u64,
-            rules: rules(&summary.rules),
+            rules: Rules::from(&summary.rules),
             revision: summary.revision.0,
             applied_index: summary.applied_index,
             digest: format!("{:016x}", summary.digest),
@@ -312,34 +311,6 @@ fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> responses::Beli
 pub(crate) fn freeze_reason(state: &FreezeState) -> String {
     let (command, log_index) = (state.command, state.log_index);
     format!("command {command} of entry {log_index}: {}", state.why)
-}
-
-fn rules(rules: &SaleRules) -> Rules {
-    let SaleRules {
-        hold_ttl_ms,
-        hold_lifetime_max_ms,
-        buyer_limit,
-        hold_seats_max,
-        shared_buyers,
-        test_mode: _,
-        channels,
-    } = rules;
-    Rules {
-        hold_ttl_s: hold_ttl_ms / 1000,
-        hold_lifetime_max_s: hold_lifetime_max_ms / 1000,
-        buyer_limit: *buyer_limit,
-        hold_seats_max: *hold_seats_max,
-        shared_buyers: *shared_buyers,
-        channels: channels
-            .iter()
-            .map(|rules| Channel {
-                channel: rules.channel.0,
-                floor: rules.floor,
-                cap: (rules.cap != u32::MAX).then_some(rules.cap),
-                hold_ttl_s: rules.hold_ttl_ms / 1000,
-            })
-            .collect(),
-    }
 }
 
 fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {

@@ -6,6 +6,8 @@ use std::sync::Arc;
 use onsale_api::agents::{EventSeller, EventSellers, SellerEdit, SellerTerms};
 use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
+use onsale_api::requests::{ChangeRules, Rules};
+use onsale_api::responses::Applied;
 use onsale_api::series::PerformanceOutcome::{Changed, Unchanged};
 use onsale_api::terms::{ChangeTerms, FileEdit, Saved};
 use onsale_cluster::map::{MapRejection, Partner};
@@ -39,6 +41,7 @@ impl Admin {
                     name: partner.name.clone(),
                     may_sell: rule.admits(&event, partner.id),
                     invited_to: is_series.map(|it| if it { "series" } else { "event" }),
+                    channel: partner.channel,
                     allotment: quota.map(|it| it.cap).filter(|cap| *cap != u32::MAX),
                     used: sale.channel_used(channel),
                     percent: seller
@@ -134,7 +137,9 @@ impl Admin {
     ) -> Answer<bool> {
         let (id, terms) = (edit.partner_id, edit.terms);
         let has_commission = terms.percent.is_some() || terms.per_ticket.is_some();
-        if (terms.keep_allotment && terms.allotment.is_some()) || (terms.keep_commission && has_commission) {
+        if (terms.keep_allotment && terms.allotment.is_some_and(|it| it.0.is_some()))
+            || (terms.keep_commission && has_commission)
+        {
             let reason = "an allotment or a commission cannot be both set and kept. Omit one of the two";
             return Err(Problem::bad_request(reason).into());
         }
@@ -154,8 +159,9 @@ impl Admin {
             );
         }
         let old = self.query(event_id, |sale, _| sale.rules().clone()).await?;
-        let rules = with_cap(&old, ChannelId(channel), terms.allotment.unwrap_or(u32::MAX));
-        let sets_rules = !terms.keep_allotment && rules != old;
+        let cap = terms.allotment.filter(|_| !terms.keep_allotment).map(|it| it.0.unwrap_or(u32::MAX));
+        let rules = cap.map_or_else(|| old.clone(), |cap| with_cap(&old, ChannelId(channel), cap));
+        let sets_rules = rules != old;
         let is_shared = channel == crate::commands::NO_CHANNEL.0
             || map.partners.values().any(|it| it.channel == channel && it.id != id);
         if sets_rules && is_shared {
@@ -173,6 +179,22 @@ impl Admin {
             self.set_rules(event_id, step(key, 0x30), rules).await?;
         }
         Ok(draft.sets_policy || sets_rules)
+    }
+
+    /// Changes the rules. A list of quotas that leaves out an invited partner does not lift its allotment.
+    pub async fn change_rules(&self, event_id: u64, key: IdempotencyKey, change: ChangeRules) -> Answer<Applied> {
+        self.leading_replica(event_id)?;
+        let _guard = self.event_locks.lock(event_id).await;
+        let current = self.query(event_id, |sale, _| Rules::from(sale.rules())).await?;
+        let invited = self.invited_partners(event_id)?;
+        let rules = change.apply_to(&current, |channel| invited.iter().any(|it| it.channel == channel));
+        self.set_rules(event_id, key, rules.into_domain(false)?).await
+    }
+
+    pub(super) fn invited_partners(&self, event_id: u64) -> Result<Vec<Partner>, Problem> {
+        let (map, event) = (self.map(), self.event_entry(event_id)?);
+        let invited = map.partners.values().filter(|it| map.grants(&event, it.id).any(|grant| !grant.is_withdrawn));
+        Ok(invited.cloned().collect())
     }
 
     /// Applies an `EventEdit` to dates of an event's series, and reports the first that fails.
@@ -239,14 +261,13 @@ fn with_commission(saved: &Saved, partner: u32, kind: &str, terms: SellerTerms) 
         rows.push(json!({ "partner": partner.to_string(), "kind": kind }));
         rows.len() - 1
     });
-    if !terms.keep_commission
-        && let Some(Value::Object(row)) = rows.get_mut(at)
-    {
+    if let Some(Value::Object(row)) = rows.get_mut(at) {
         for (name, value) in [("percent", terms.percent), ("per_ticket", terms.per_ticket)] {
-            match value.as_deref().map(str::trim).filter(|it| !it.is_empty()) {
-                Some(value) => row.insert(name.into(), value.into()),
-                None => row.remove(name),
-            };
+            match value.as_deref().map(str::trim) {
+                Some("" | "0") => _ = row.remove(name),
+                Some(value) => _ = row.insert(name.into(), value.into()),
+                None => {}
+            }
         }
     }
     values.insert("sellers".into(), rows.into());

@@ -128,6 +128,10 @@ impl Admin {
             self.check_policy_date(event_id, written_for, policy).await?;
         }
         let (prices, policy) = self.shifted_files(event_id, written_for, change).await?;
+        let policy = match policy {
+            Some(text) => Some(self.complete_policy(event_id, text, false).await?),
+            None => None,
+        };
         // An identical file is still set again if the stored list uses the price calculation of an earlier release.
         let has_prices = |text: &String| {
             let old = old_prices.as_ref();

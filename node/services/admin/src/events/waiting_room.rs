@@ -126,12 +126,17 @@ impl Admin {
         key: IdempotencyKey,
         settings: QueueSettings,
     ) -> Answer<responses::Applied> {
+        let stored = match (settings.per_minute, settings.max_active) {
+            (Some(_), Some(_)) => None,
+            _ => Some(self.read_queue(event_id).await?),
+        };
+        let (per_minute, max_active) = stored.map_or((None, None), |it| (it.per_minute, it.at_the_desk_max));
         let set = Command::SetRoom(SetRoom {
             is_paused: settings.paused,
             is_closed: settings.closed,
             ceilings: AdmissionLimits {
-                per_minute: settings.per_minute,
-                max_active: settings.max_active,
+                per_minute: settings.per_minute.map_or(per_minute, |it| it.0),
+                max_active: settings.max_active.map_or(max_active, |it| it.0),
                 hold_ms: settings.hold_ms,
             },
             weights: &settings.weights,

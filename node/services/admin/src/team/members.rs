@@ -128,7 +128,7 @@ impl Admin {
             all_orders: as_agent.then_some(false),
             ..Access::default()
         };
-        let settings = EditMember { name: request.name, roles: request.roles, until: request.until };
+        let settings = EditMember { name: request.name, roles: request.roles, until: Some(request.until) };
         self.grant(caller, &settings, &mut access)?;
         self.ensure_signing_key().await?;
         let key_id = if let Some(earlier) = self.key_added_with(caller, request_key).await? {
@@ -232,7 +232,7 @@ impl Admin {
         if settings.name.len() > NAME_BYTES_MAX {
             return Err(Problem::bad_request("name: must have at most 255 bytes"));
         }
-        let until = settings.until.as_deref();
+        let until = settings.until.as_ref().and_then(Option::as_deref);
         let until_ms = until.map(|it| requests::parse_unix_ms("until", it)).transpose()?;
         // A new end must be in the future, but an unchanged one may have passed, so that an expired member can still be
         // edited. 0 would be stored as "never".
@@ -240,7 +240,9 @@ impl Admin {
         {
             return Err(Problem::bad_request(message!("team.past")));
         }
-        access.until_ms = until_ms.unwrap_or(0);
+        if settings.until.is_some() {
+            access.until_ms = until_ms.unwrap_or(0);
+        }
         self.must_not_outlive(caller, access.until_ms)?;
         self.require_confirmation()?;
         access.holder = settings.name.trim().into();

@@ -17,7 +17,7 @@ use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{milliseconds, parse_partner_key, parse_unix_ms};
+use super::{Ceiling, milliseconds, parse_partner_key, parse_unix_ms};
 use crate::defaults;
 use crate::operation::NewRoom;
 use crate::problem::Problem;
@@ -160,7 +160,7 @@ impl NewRoom {
     }
 }
 
-/// The settings that can change while visitors wait. A request replaces all of them.
+/// The settings that can change while visitors wait. An omitted limit stays as it is.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 #[schemars(transform = super::also_named("max_active", "at_the_desk_max"))]
@@ -170,12 +170,16 @@ pub struct QueueSettings {
     pub paused: bool,
     /// Stops new visitors from joining, so that the waiting room drains.
     pub closed: bool,
-    /// The maximum number of visitors admitted per minute. Unlimited if omitted.
-    pub per_minute: Option<u32>,
-    /// The maximum number of admitted visitors with an unused pass. Unlimited if omitted. Also accepted as
+    /// The maximum number of visitors admitted per minute, or null for no limit.
+    #[serde(default, deserialize_with = "super::stated", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<u32>")]
+    pub per_minute: Option<Ceiling>,
+    /// The maximum number of admitted visitors with an unused pass, or null for no limit. Also accepted as
     /// `at_the_desk_max`, as in responses, and as `at_the_desk`.
     #[serde(alias = "at_the_desk_max", alias = "at_the_desk")]
-    pub max_active: Option<u32>,
+    #[serde(default, deserialize_with = "super::stated", skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<u32>")]
+    pub max_active: Option<Ceiling>,
     pub hold_ms: u32,
     /// The weight of each lane. Empty leaves the weights unchanged.
     #[serde(default)]
@@ -188,7 +192,7 @@ impl QueueSettings {
         if self.paused {
             return Ok(());
         }
-        check_limits(self.per_minute, self.max_active, self.hold_ms)
+        check_limits(self.per_minute.and_then(|it| it.0), self.max_active.and_then(|it| it.0), self.hold_ms)
     }
 }
 
@@ -249,7 +253,7 @@ fn check_limits(per_minute: Option<u32>, max_active: Option<u32>, hold_ms: u32) 
     for (field, limit) in [("per_minute", per_minute), ("max_active", max_active)] {
         if limit == Some(0) {
             return Err(Problem::bad_request(format!(
-                "{field}: 0 admits nobody. For no limit, omit it, or use `none` with `onsale ctl queue set`. \
+                "{field}: 0 admits nobody. For no limit, use null, or `none` with `onsale ctl queue set`. \
                  To stop admission, use `onsale ctl queue pause`"
             )));
         }
