@@ -20,6 +20,7 @@ mod money;
 mod outage;
 mod protection;
 mod reapply;
+mod transfers;
 mod uploads;
 
 use std::path::{Path, PathBuf};

@@ -22,6 +22,7 @@ use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::order::OrderState;
+use onsale_domain::organiser::Organiser;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::plan::SectionStatus;
 use onsale_domain::rejection::Phase;
@@ -63,6 +64,8 @@ pub struct CarriedOver {
     pub reinstated: usize,
     /// The operator's tasks in another cluster that gets only the gap file, as after a forced takeover.
     pub manual_steps: Vec<String>,
+    /// The last states of the organisers whose bank books are still undone, by actor.
+    pub later_books: BTreeMap<u64, Arc<Organiser>>,
 }
 
 /// Rewrites the map, groups and audit log at the restore point (`cut`), so that a cluster can start from them.
@@ -132,6 +135,11 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             if SaleId(event).is_organiser() {
                 if let Some(last) = &changed {
                     rewind::extensions::keep_later_vault(&mut state, last);
+                    if let (Some(own), Some(later)) = (&state.extensions.organiser, &last.extensions().organiser)
+                        && own.bank.version() != later.bank.version()
+                    {
+                        report.later_books.insert(event, Arc::clone(later));
+                    }
                     let notes = rewind::extensions::rewind(&mut state.extensions, last.extensions(), undone);
                     report.notes.extend(notes.into_iter().filter(|_| is_home));
                 }

@@ -141,6 +141,12 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
         if state.reinstates {
             converge::reinstatement::run(&mut state, &mut report)?;
         }
+        notes.extend(report.later_books.values().map(|it| {
+            let name = &it.name;
+            format!(
+                "undone: bank bookings of organiser {name:?}. Upload the statements again after reinstating the orders"
+            )
+        }));
         if !report.recordings.is_empty() {
             later_orders::ensure_two_groups(&mut state);
         }

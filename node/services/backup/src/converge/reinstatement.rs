@@ -3,6 +3,7 @@
 //! It makes the same merges as `orders reinstate`. Nothing has been sold meanwhile, so conflicts are rare.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use onsale_api::gap::Recorded;
 use onsale_api::text::id_text;
@@ -20,8 +21,8 @@ use crate::rewind;
 /// The orders in conflict, each with the event that has refused it.
 type Refused = BTreeMap<u128, u64>;
 
-/// Merges all recordings, cancels the sections that were cancelled later, and runs the resolver. An event with a
-/// conflict stays paused.
+/// Merges all recordings, cancels the sections that were cancelled later, brings each bank book back, and runs the
+/// resolver. An event with a conflict stays paused, and the bookings then stay undone.
 pub(crate) fn run(restore: &mut RestoreState, report: &mut CarriedOver) -> anyhow::Result<()> {
     let mut refused = Refused::new();
     // An exchange or a season ticket comes back in all of its events or in none, so a new conflict starts it over.
@@ -42,7 +43,18 @@ pub(crate) fn run(restore: &mut RestoreState, report: &mut CarriedOver) -> anyho
             cancel_sections(sale, sections);
         }
     }
-    if !report.recordings.is_empty() {
+    let books = if conflicts.is_empty() { std::mem::take(&mut report.later_books) } else { BTreeMap::new() };
+    for (id, later) in &books {
+        // Reinstated orders keep the names of their bookings, so none counts again.
+        if let Some(sale) = events.get_mut(SaleId(*id))? {
+            let mut state = sale.export();
+            if let Some(organiser) = &mut state.extensions.organiser {
+                Arc::make_mut(organiser).bank = Arc::clone(&later.bank);
+            }
+            *sale = Sale::restore(state)?;
+        }
+    }
+    if !report.recordings.is_empty() || !books.is_empty() {
         report.notes.extend(resolver::run(&mut events, 0, crate::now_ms())?);
     }
     events.into_changed().store(&mut restore.groups)?;

@@ -131,8 +131,8 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
         // `rewind_records` keeps the cash sessions, and undoes changes to halls.
         tills: _,
         halls: _,
-        // Undone with the payments. Reinstated orders keep the names of their bookings, so none counts again.
-        bank,
+        // Undone with the payments. It returns after them, because the resolver would pay their orders a second way.
+        bank: _,
         // Kept, because they describe other systems' files, which a restore does not change.
         mappings,
         // Kept, because the visits took place.
@@ -174,11 +174,6 @@ fn rewind_organiser(base: &mut Organiser, last: &Organiser) -> Vec<String> {
     }
     membership_plans.clone_from(&last.membership_plans);
     notes.extend(offers.changes_until(&last.offers));
-    if bank.version() != last.bank.version() {
-        notes.push(format!(
-            "undone: bank bookings of organiser {name:?}. Upload the statements again after reinstating the orders"
-        ));
-    }
     if series.all != last.series.all {
         notes.push(format!("undone: changes to the series of organiser {name:?}"));
     }
