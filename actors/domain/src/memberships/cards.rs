@@ -61,7 +61,7 @@ pub struct Card {
     pub order: OrderId,
     pub number: TicketNumber,
     pub generation: u16,
-    pub number_generation: u16,
+    number_generation: u16,
     keyed_ending: Option<u16>,
     pub period: Period,
     pub status: CardStatus,

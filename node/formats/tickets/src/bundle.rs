@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 
 use onsale_domain::check_in;
+use onsale_domain::ticket_numbers::NumberEnding;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -41,7 +42,7 @@ pub struct OfflineBundle {
     /// The ticket ID for each current season code, which is hashed like an imported barcode.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub season_codes: BTreeMap<String, String>,
-    /// The generation of the check letters, where it is not 0, by ticket numbers such as `1042-3`.
+    /// The generation for the public formula of the check letters, where it is not 0, by ticket numbers such as `1042-3`.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub number_generations: BTreeMap<String, u16>,
 }
@@ -74,6 +75,10 @@ pub struct Listed {
     /// The hash of the barcode with which the ticket was imported, as 16 hexadecimal digits.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub barcode: String,
+    /// The last three letters of its typed number, and then those of up to nine earlier ones. Empty if they follow
+    /// from the public formula.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub number_endings: Vec<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub scans: Vec<Passage>,
 }
@@ -116,13 +121,21 @@ struct WayFields {
     needs_exit: bool,
 }
 
+/// An offline scanner refuses an older number too, but cannot say that it was replaced.
+const ENDINGS_MAX: usize = 10;
+
 impl Listed {
     /// Builds the entry for a ticket. The caller fills in `place` and `holder`.
     pub fn of(sale: &onsale_domain::Sale, ticket: &onsale_domain::Ticket) -> Listed {
         let record = sale.ticket_record(ticket.number);
         let record = record.cloned().unwrap_or_default();
         let valid_scans = record.scans.iter().filter(|scan| scan.used_valid_code());
+        let keyed_endings = sale.number_endings(ticket.number).map_while(|ending| match ending {
+            NumberEnding::Keyed { value } => Some(crate::letters::spell_ending(value)),
+            NumberEnding::Public { .. } => None,
+        });
         Listed {
+            number_endings: keyed_endings.take(ENDINGS_MAX).collect(),
             id: crate::TicketId::from(ticket).to_string(),
             kind: sale.ticket_class(ticket).kind.to_owned(),
             section: Some(ticket.place.section),

@@ -13,6 +13,7 @@ mod draw;
 mod gate_name;
 mod id;
 mod keyboard;
+mod letters;
 mod number;
 pub mod pdf;
 pub mod picture;

@@ -9,9 +9,11 @@ use std::collections::{BTreeMap, BTreeSet, HashMap};
 use onsale_domain::TicketNumber;
 use onsale_domain::check_in::{CheckInPolicy, Scan, normalize_name};
 use onsale_domain::import::barcode_key;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_units::text::{normal_forms, person};
 
 use crate::bundle::{Listed, OfflineBundle, Passage, Passed};
+use crate::letters::read_ending;
 use crate::verdict::NAME_MATCHES_MAX;
 use crate::{Claim, CodeError, CodeKeys, DocumentError, TicketId, Verdict};
 
@@ -93,7 +95,11 @@ impl Scanner {
         let id: TicketId = found.ticket.parse().ok()?;
         let generation = self.number_generations.get(&TicketId::short(id.number));
         let generation = generation.copied().unwrap_or(0);
-        id.number_refusal(self.event_id(), typed, generation).or_else(|| TicketId::bare_number_refusal(typed))
+        let keyed = self.tickets.get(&id.number).map_or(&[][..], |it| &it.number_endings[..]);
+        let keyed = keyed.iter().map_while(|it| read_ending(it)).map(|value| NumberEnding::Keyed { value });
+        // If the ticket has a keyed ending, that comes first, and so no public one admits.
+        let public = (0..=generation).rev().map(|generation| NumberEnding::Public { generation });
+        id.number_refusal(self.event_id(), typed, keyed.chain(public)).or_else(|| TicketId::bare_number_refusal(typed))
     }
 
     /// Verifies a code, or looks it up among the imported barcodes.

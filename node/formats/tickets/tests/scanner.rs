@@ -139,3 +139,22 @@ fn rotating_only_ticket_refuses_its_static_code() {
     });
     assert_eq!(reasons, ["invalid", ""]);
 }
+
+#[test]
+fn number_that_follows_from_a_revoked_barcode_does_not_admit() {
+    use onsale_domain::ticket_numbers::NumberEnding::{Keyed, Public};
+
+    let ticket = id("1-1-2");
+    let number_endings = vec!["CDF".into(), "BBC".into()];
+    let tickets = vec![Listed { id: ticket.to_string(), section: Some(0), number_endings, ..Listed::default() }];
+    let contents = Kit { orders: 1, tickets, ..key().code_keys().to_bundle() };
+    let number_generations = [("1-1".to_owned(), 2)].into();
+    let scanner = Scanner::new(OfflineBundle { contents, number_generations, ..OfflineBundle::default() }).unwrap();
+    let found = scanner.decide(&Claim::Number(ticket.number), &Passage::default());
+    let endings = [Keyed { value: 443 }, Keyed { value: 1 }, Public { generation: 2 }, Keyed { value: 2 }];
+    let reasons = endings.map(|ending| {
+        let typed = TicketId::current_number(7, ticket.number, onsale_domain::ids::OrderId(0xabcd), ending);
+        scanner.number_refusal(&typed, &found).map(|it| it.reason).unwrap_or_default()
+    });
+    assert_eq!(reasons, ["", "revoked", "revoked", "invalid"]);
+}

@@ -11,6 +11,7 @@ use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, 
 use onsale_domain::outcome::{SeatRun, SeatRuns};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::vault::Envelope;
 use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::privacy::Decryptor;
@@ -52,7 +53,7 @@ struct OrderTickets {
 struct Draft {
     ticket: onsale_domain::Ticket,
     record: TicketRecord,
-    number_generation: u16,
+    number_ending: NumberEnding,
     seats: Vec<SeatRef>,
     message: Ticket,
 }
@@ -69,7 +70,7 @@ impl OrderTickets {
             let (gift_card_code, gift_card_value) = sale.sold_gift_card(&ticket).unwrap_or_default();
             Draft {
                 record: sale.ticket_record(ticket.number).cloned().unwrap_or_default(),
-                number_generation: sale.number_generation(ticket.number),
+                number_ending: sale.number_ending(ticket.number),
                 seats: sale.places_of_ticket(&ticket),
                 message: Ticket {
                     trip: ticket.trip.and_then(|trip| trip_message(sale, trip)),
@@ -254,7 +255,7 @@ fn ticket_message(
     let rotating = key.rotating(id);
     let without_codes = Ticket {
         number: TicketId::short(ticket.number),
-        typed_number: TicketId::current_number(key.event_id(), ticket.number, ticket.order, draft.number_generation),
+        typed_number: TicketId::current_number(key.event_id(), ticket.number, ticket.order, draft.number_ending),
         ticket_type: ticket_type.map_or_else(String::new, |kind| kind.id.clone()),
         ticket_type_name: ticket_type.map_or_else(String::new, |kind| {
             let names = kind.names.iter();

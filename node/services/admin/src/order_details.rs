@@ -12,6 +12,7 @@ use onsale_domain::ids::{OrderId, SeatRef};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::vault::Envelope;
 use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
@@ -52,14 +53,14 @@ pub struct WholeTicket {
     /// Whether the buyer may see its barcode, because it is neither transferred nor offered for resale.
     pub is_buyers: bool,
     season_code: Option<String>,
-    number_generation: u16,
+    number_ending: NumberEnding,
     pub(crate) gift_card_code: Option<String>,
 }
 
 impl WholeTicket {
     pub(crate) fn typed_number(&self, event_id: u64) -> String {
         let Ticket { number, order, .. } = self.ticket;
-        TicketId::current_number(event_id, number, order, self.number_generation)
+        TicketId::current_number(event_id, number, order, self.number_ending)
     }
 
     pub(crate) fn is_printable(&self) -> bool {
@@ -88,7 +89,7 @@ impl WholeOrder {
             ticket,
             listed: Listed::of(sale, &ticket),
             season_code: sale.shown_season_code(&ticket),
-            number_generation: sale.number_generation(ticket.number),
+            number_ending: sale.number_ending(ticket.number),
             gift_card_code: sale.sold_gift_card(&ticket).map(|(code, _)| code),
             holder: sale.holder(ticket.number).cloned(),
             is_buyers: sale

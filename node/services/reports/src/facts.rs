@@ -12,6 +12,7 @@ use onsale_domain::ids::{PartnerId, SeatRef};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::vault::Envelope;
 use onsale_domain::waiting_room::VisitorCounts;
 use onsale_domain::{Sale, SectionPlanes, TicketNumber};
@@ -71,7 +72,7 @@ pub struct OrderFacts {
 
 pub struct TicketFacts {
     pub number: TicketNumber,
-    pub number_generation: u16,
+    pub number_ending: NumberEnding,
     pub place: SeatRef,
     /// The ticket's additional seats: the other days of a festival pass, or the other legs of a trip.
     pub also: Vec<SeatRef>,
@@ -185,7 +186,7 @@ impl OrderFacts {
             } else {
                 Vec::new()
             },
-            number_generation: sale.number_generation(ticket.number),
+            number_ending: sale.number_ending(ticket.number),
             last_section: ticket.last_section,
             kind: ticket.kind,
             price: priced.as_ref().and_then(|priced| Some(priced.price.tickets.get(at)?.price)),

@@ -115,7 +115,7 @@ impl List {
             let rate = priced.zip(ticket.kind).map(|(it, kind)| tax_ppm(it, kind));
             let rate = rate.map_or(Cell::Empty, |ppm| Cell::text(f64::from(ppm) / 1e4));
             let entry = facts.first_entry(ticket);
-            let number = TicketId::current_number(event.event_id, ticket.number, order.id, ticket.number_generation);
+            let number = TicketId::current_number(event.event_id, ticket.number, order.id, ticket.number_ending);
             let seat = ticket_seat_name(&event.map, ticket.place, ticket.last_section);
             let row = vec![
                 Cell::Text(number),

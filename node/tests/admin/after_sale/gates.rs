@@ -3,6 +3,9 @@
 //! `redeem` scans a ticket, and returns the reason for refusing it, or "" if it is admitted. The number `2-4` is ticket
 //! 4 of order 2. A *lease* assigns seats to a box office, which can then sell them offline.
 
+use onsale_domain::ids::OrderId;
+use onsale_domain::ticket_numbers::NumberEnding;
+use onsale_tickets::TicketId;
 use onsale_tools::local::api::Api;
 use serde_json::json;
 
@@ -95,6 +98,13 @@ fn gate_and_box_office_work_offline() {
     let received = rpc!(sale, Tickets.get_tickets, request).unwrap().tickets;
     let (old_number, new_number) = (&given.tickets[0].typed_number, &received[0].typed_number);
     assert_eq!(sale.redeem("number", old_number), "revoked");
+    // The public formula does not give the numbers away, although one may match it by chance.
+    let order = OrderId(u128::from_be_bytes(given.order_id[..].try_into().unwrap()));
+    let computed = [0, 1].map(|generation| {
+        let number = TicketId::read_short(&received[0].number).unwrap();
+        TicketId::current_number(sale.event, number, order, NumberEnding::Public { generation })
+    });
+    assert!(computed[0] != *old_number || computed[1] != *new_number);
     sale.ctl("leases take EVENT till.json --partner 1 --until 2099-01-01 --seats 9/1-5");
     sale.restart_leader();
     // Runs the south gate against the last node, and returns `(is_admitted, is_offline)` for each code.
@@ -130,10 +140,10 @@ fn gate_and_box_office_work_offline() {
     assert_eq!(gate(&sale, &codes).unwrap(), [refused_offline; 3]);
 
     // A typed number has check letters, which expose a ticket of another event even offline.
-    let number = onsale_tickets::TicketId::read_short(&early[0].number).unwrap();
+    let number = TicketId::read_short(&early[0].number).unwrap();
     let typed = format!(
         "{}\n{}",
-        onsale_tickets::TicketId::display_number(sale.event + 1, number, onsale_domain::ids::OrderId(1)),
+        TicketId::current_number(sale.event + 1, number, OrderId(1), NumberEnding::Keyed { value: 0 }),
         early[0].typed_number
     );
     let output = sale.run(2, "gate EVENT --name south --by number", &typed);

@@ -137,12 +137,12 @@ export function readNumber(text) {
 }
 
 /**
- * Returns the letters that end a ticket's number. Without its whole ID, only the first two are known.
+ * Returns a number's letters by the public formula. Without its whole ID, only the first two are known.
  * @param {number} eventId
  * @param {string} id
- * @param {number} generation The ticket's `number_generation`.
+ * @param {number} generation
  */
-export async function checkLetters(eventId, id, generation = 0) {
+async function publicLetters(eventId, id, generation) {
   const { number, print } = ticketId(id);
   const [a = 0, b = 0, c = 0, step = 0] = await sha256(`${eventId}:${number}:${print}`);
   const ending = (a % 20) * 400 + (b % 20) * 20 + (c % 20) + (421 + 10 * step) * generation;
@@ -150,4 +150,16 @@ export async function checkLetters(eventId, id, generation = 0) {
   return [...(await sha256(`${eventId}:${number}`)).subarray(0, 2), ...ofOrder]
     .map((byte) => "BCDFGHJKLMNPQRSTVWXZ"[byte % 20])
     .join("");
+}
+
+/**
+ * Returns the letters of a ticket's number, and then those of its earlier numbers.
+ * @param {number} eventId
+ * @param {{id: string, number_generation?: number | null, number_endings?: string[]}} ticket
+ */
+export async function checkLetters(eventId, { id, number_generation, number_endings = [] }) {
+  const newest = number_generation ?? 0;
+  const generations = Array.from({ length: newest + 1 }, (_, age) => newest - age);
+  const computed = await Promise.all(generations.map((generation) => publicLetters(eventId, id, generation)));
+  return [...number_endings.map((ending) => computed[0].slice(0, 2) + ending), ...computed];
 }

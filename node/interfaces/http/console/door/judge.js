@@ -67,15 +67,13 @@ async function find(bundle, { by, text }, nowMs) {
     return ["invalid", sentence("gate.number", "not a valid ticket number: enter one like 1042-3-KQFMB")];
   }
   const ticket = byNumber(typed.number);
-  const current = ticket?.number_generation ?? 0;
-  /** @param {number} generation */
-  const isOf = async (generation) =>
-    typed.letters.startsWith(await checkLetters(bundle.event_id, ticket?.id ?? typed.number, generation));
   if (!typed.letters && ticket) {
     return ["invalid", sentence("gate.letters", "enter the number with its five letters, or find the ticket by name")];
   }
-  if (typed.letters && !(await isOf(current))) {
-    for (let earlier = 0; earlier < current; earlier++) if (await isOf(earlier)) return reissued();
+  const known = await checkLetters(bundle.event_id, ticket ?? { id: typed.number });
+  const age = typed.letters ? known.findIndex((letters) => typed.letters.startsWith(letters)) : 0;
+  if (age > 0) return reissued();
+  if (age < 0) {
     return [
       "invalid",
       sentence("gate.typo", "wrong performance, or a typing error: check the ticket's date and number"),
@@ -98,7 +96,13 @@ function check(bundle, { ticket, proof }, scan) {
     const shown = ticketId(proof.id);
     const known = ticketId(ticket.id);
     if (shown.print !== known.print) {
-      return ["invalid", sentence("gate.reset", "the barcode belongs to an order that was lost in a restore, or deleted with the test data")];
+      return [
+        "invalid",
+        sentence(
+          "gate.reset",
+          "the barcode belongs to an order that was lost in a restore, or deleted with the test data",
+        ),
+      ];
     }
     if (shown.generation < known.generation) {
       return reissued();

@@ -10,7 +10,8 @@ import { mediumKey, spellings } from "./fold.js";
 /**
  * @typedef {{id: string, type: string, place: string, section?: number | null, holder?: string, buyer?: string,
  *   medium?: string, barcode?: string, is_blocked?: boolean, is_rotating_only?: boolean, scans?: Api["Passage"][],
- *   season_code?: string, number_generation?: number | null, answers?: Api["QuestionAnswer"][]}} Ticket
+ *   season_code?: string, number_generation?: number | null, number_endings?: string[],
+ *   answers?: Api["QuestionAnswer"][]}} Ticket
  */
 /** @typedef {{number: number, issued: number, tickets: Ticket[], returned?: string[]}} Order */
 /** @typedef {Record<string, Record<string, string>>} TypeNames */

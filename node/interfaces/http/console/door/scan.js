@@ -112,8 +112,7 @@ export const search = async (q, asksNode) =>
  * @param {Match} ticket
  * @returns {Promise<Claim>}
  */
-export const claimOf = async ({ id, number, number_generation }) => ({
+export const claimOf = async (ticket) => ({
   by: "number",
-  text:
-    number ?? `${ticketId(id).number}-${await checkLetters(device.show?.event_id ?? 0, id, number_generation ?? 0)}`,
+  text: ticket.number ?? `${ticketId(ticket.id).number}-${(await checkLetters(device.show?.event_id ?? 0, ticket))[0]}`,
 });

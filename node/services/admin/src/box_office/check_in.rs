@@ -147,7 +147,7 @@ impl Admin {
                 // A typed number includes check letters, which must match the ticket that was found.
                 let refusal = id
                     .zip(typed)
-                    .and_then(|(id, typed)| id.number_refusal(event_id, &typed, sale.number_generation(id.number)));
+                    .and_then(|(id, typed)| id.number_refusal(event_id, &typed, sale.number_endings(id.number)));
                 let verdict = refusal.unwrap_or(verdict);
                 let scan = id.map(|id| (id, with_gate_name(sale, id, scan)));
                 (HolderRecord::read(sale, &verdict), verdict, scan)

@@ -152,7 +152,7 @@ async fn describe(admin: &Admin, replica: &SaleHandle, found: Vec<NamedTicket<St
                     event_id,
                     ticket.number,
                     ticket.order,
-                    sale.number_generation(ticket.number),
+                    sale.number_ending(ticket.number),
                 ),
                 kind: entry.kind,
                 place: ticket_seat_name(&map, ticket.place, ticket.last_section),

@@ -8,6 +8,7 @@ use onsale_domain::command::Command;
 use onsale_domain::ids::IdempotencyKey;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PriceWithList;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::{Sale, Ticket};
 use onsale_tickets::{Claim, EventKey, TicketId, VerifiedCode};
 use onsale_units::Message;
@@ -20,7 +21,7 @@ use crate::seats::places;
 struct ValidTicket {
     payload: VerifiedCode,
     ticket: Ticket,
-    number_generation: u16,
+    number_ending: NumberEnding,
     priced: Option<PriceWithList>,
 }
 
@@ -29,7 +30,7 @@ impl Admin {
     pub async fn check_ticket(&self, event_id: u64, code: String) -> Answer<responses::TicketCheck> {
         let handle = self.leading_replica(event_id)?;
         let found = self.read(&handle, move |sale, now_ms| verify(sale, event_id, &code, now_ms));
-        let ValidTicket { payload, ticket, number_generation, priced } = match found.await? {
+        let ValidTicket { payload, ticket, number_ending, priced } = match found.await? {
             Ok(found) => found,
             Err(reason) => {
                 return Ok(responses::TicketCheck { why: reason, ..responses::TicketCheck::default() });
@@ -45,7 +46,7 @@ impl Admin {
             is_good: true,
             why: Message::default(),
             number: TicketId::short(payload.ticket.number),
-            typed_number: TicketId::current_number(event_id, ticket.number, ticket.order, number_generation),
+            typed_number: TicketId::current_number(event_id, ticket.number, ticket.order, number_ending),
             ticket_type: kind.unwrap_or_default(),
             place: places(&map, &[run]).pop().map(|place| place.name),
             is_rotating: payload.is_rotating,
@@ -66,7 +67,9 @@ impl Admin {
         self.leading_replica(event_id)?;
         let secret = random().map_err(internal)?;
         let set = Command::SetTicketSecret { secret };
-        self.command(event_id, crate::commands::step(key, 1), set).await?;
+        // A retry proposes another secret, and so needs another key. The first secret wins.
+        let attempt = u128::from(onsale_domain::after_sale::hash_key(secret) as u32);
+        self.command(event_id, IdempotencyKey(crate::commands::step(key, 1).0 ^ attempt), set).await?;
         let stored = self.ticket_secret(event_id).await?;
         Ok(stored.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
     }
@@ -107,7 +110,7 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
         return Err(format!("the ticket is {}", reason.name()).into());
     }
     Ok(ValidTicket {
-        number_generation: sale.number_generation(ticket.number),
+        number_ending: sale.number_ending(ticket.number),
         // An imported barcode is only exempt from the rule about rotating codes.
         payload: VerifiedCode { is_rotating: payload.is_rotating && unsigned.is_none(), ..payload },
         ticket,

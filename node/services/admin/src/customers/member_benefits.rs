@@ -154,7 +154,7 @@ impl Admin {
         let Some(card) = found.cards.first() else {
             return Ok(found.refusal.map(|reason| Verdict::refusal(reason, void_card(reason))));
         };
-        // A number is not secret, so it must not pass as a barcode.
+        // A number is easier to guess, so it must not pass as a barcode.
         if request.code.is_some() && TicketId::parse_display_number(plan.0, text.trim()).ok() == Some(card.number) {
             return Ok(None);
         }

@@ -248,7 +248,7 @@ fn describe(event_id: u64, plan: &str, card: &Card, decryptor: &Decryptor) -> Re
         plan: plan.into(),
         order_id: id_text(card.order.0),
         place: u32::from(card.number.place) + 1,
-        card: TicketId::current_number(event_id, card.number, card.order, card.number_generation),
+        card: TicketId::current_number(event_id, card.number, card.order, card.number_ending()),
         member_number: String::new(),
         name: if holder.is_empty() { contact.name } else { holder },
         email: contact.mail,

@@ -40,7 +40,7 @@ impl Admin {
         author::scope(None, self.change_map(Change::PutListing(listing))).await
     }
 
-    /// Decides who sells a new event, and stores the policy that it has until it gets a file.
+    /// Decides who sells a new event, and stores its ticket secret and the policy that it has until it gets a file.
     pub(super) async fn store_defaults(&self, sale_id: u64, event: &NewEvent) -> Answer<()> {
         let is_safe = self.has_safe_defaults();
         match event.invited_only {
@@ -57,6 +57,10 @@ impl Admin {
             let (policy, options) = self.policy_defaults(&event.organiser).policy(starts_at_ms);
             let set = Service::SetPolicyWithOptions { policy: Arc::new(policy), options: Arc::new(options) };
             author::scope(None, Box::pin(self.run_service(sale_id, crate::step(event.key, 0x50), set))).await?;
+        }
+        if is_safe {
+            // Tickets that are sold before the event has a secret would get numbers that anybody can compute.
+            author::scope(None, Box::pin(self.ensure_secret(sale_id, event.key))).await?;
         }
         Ok(())
     }

@@ -334,14 +334,8 @@ impl Writer<'_> {
 
     /// Names a ticket by its seat, and by its number if the seat does not identify it or has left the order.
     fn ticket_name(&self, number: TicketNumber) -> String {
-        let tickets = &self.facts.tickets;
-        let purchase = self.facts.purchase.as_ref().map(|purchase| purchase.id);
-        let printed = match tickets.first().map(|it| it.ticket.order).or(purchase) {
-            Some(order) => TicketId::display_number(self.context.event_id, number, order),
-            None => TicketId::short(number),
-        };
-        let Some(item) = tickets.iter().find(|it| it.ticket.number == number) else {
-            return printed;
+        let Some(item) = self.facts.tickets.iter().find(|it| it.ticket.number == number) else {
+            return TicketId::short(number);
         };
         let seat = self.context.seat_label(&item.ticket, self.tag);
         let sections = &self.context.map.sections;
@@ -349,8 +343,11 @@ impl Writer<'_> {
             // A section without rows is a standing area, whose tickets all have the same label.
             Some(section) if !section.rows.is_empty() => seat,
             // The reader may have given the ticket away, and must not learn its new letters.
-            _ if item.number_generation > 0 => self.language.list(&[seat, TicketId::short(number)]),
-            _ => self.language.list(&[seat, printed]),
+            _ if item.ticket.generation > 0 => self.language.list(&[seat, TicketId::short(number)]),
+            _ => {
+                let (event_id, order) = (self.context.event_id, item.ticket.order);
+                self.language.list(&[seat, TicketId::current_number(event_id, number, order, item.number_ending)])
+            }
         }
     }
 

@@ -16,7 +16,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         also: Vec::new(),
         last_section: 0,
         number: TicketNumber { order: 0, place },
-        number_generation: 0,
+        number_ending: onsale_domain::ticket_numbers::NumberEnding::Keyed { value: 0 },
         place: SeatRef { section: 0, seat: 0 },
         kind: None,
         price: None,

@@ -12,6 +12,7 @@ use onsale_domain::policy::RefundTier;
 use onsale_domain::purchase::SourceKind;
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::sale::HoldLookup;
+use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::till::{Method, Purpose};
 use onsale_domain::vault::Envelope;
 use onsale_domain::{Sale, Ticket, TicketNumber};
@@ -144,7 +145,7 @@ pub type TypeNames = Vec<(String, String)>;
 #[derive(Clone)]
 pub struct TicketFacts {
     pub ticket: Ticket,
-    pub number_generation: u16,
+    pub number_ending: NumberEnding,
     pub terms: Arc<Terms>,
     pub price: Option<i64>,
     pub encrypted_holder: Option<Arc<Envelope>>,
@@ -480,7 +481,7 @@ fn tickets_of(sale: &Sale, order: OrderId) -> Vec<TicketFacts> {
         });
         TicketFacts {
             ticket,
-            number_generation: sale.number_generation(ticket.number),
+            number_ending: sale.number_ending(ticket.number),
             terms: Arc::clone(terms),
             price: priced.and_then(|priced| Some(priced.price.tickets.get(index)?.price)),
             encrypted_holder: sale.holder(ticket.number).cloned(),

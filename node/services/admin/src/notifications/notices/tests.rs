@@ -69,7 +69,7 @@ fn facts(occasion: Occasion, count: u16) -> Facts {
         ..Terms::default()
     });
     let tickets = (0..count).map(|place| TicketFacts {
-        number_generation: 0,
+        number_ending: onsale_domain::ticket_numbers::NumberEnding::Keyed { value: 0 },
         ticket: Ticket {
             number: TicketNumber { order: 41, place },
             order: ORDER,

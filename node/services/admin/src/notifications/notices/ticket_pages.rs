@@ -52,7 +52,7 @@ impl Writer<'_> {
         NoticeTicket {
             place: context.seat_label(ticket, self.tag),
             code: code.unwrap_or_default(),
-            number: TicketId::current_number(context.event_id, ticket.number, ticket.order, item.number_generation),
+            number: TicketId::current_number(context.event_id, ticket.number, ticket.order, item.number_ending),
             details,
             ..NoticeTicket::default()
         }
