@@ -40,9 +40,10 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             crate::revision::set_capacity(client, event, section, places, dry_run)
         }
         Events::Apply(apply) => apply::run(client, apply, as_json),
-        Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, false),
-        Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, false),
-        Events::CancelSections { selection, keep_passes, yes: _ } => {
+        Events::CloseSections(args) => set_status(client, args, NewSectionStatus::Closed, None),
+        Events::ReopenSections(args) => set_status(client, args, NewSectionStatus::Open, None),
+        Events::CancelSections { selection, keep_passes, refund_passes, yes: _ } => {
+            let keep_passes = (keep_passes || refund_passes).then_some(keep_passes);
             set_status(client, selection, NewSectionStatus::Cancelled, keep_passes)
         }
         Events::Show { event } => {

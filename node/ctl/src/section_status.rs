@@ -12,7 +12,7 @@ pub(crate) fn set(
     client: &Client,
     args: Sections,
     status: NewSectionStatus,
-    keep_passes: bool,
+    keep_passes: Option<bool>,
 ) -> anyhow::Result<Output> {
     let request = SetSectionStatus {
         status,

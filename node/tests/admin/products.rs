@@ -118,3 +118,38 @@ fn festival_grows_while_it_sells() {
     assert_eq!(Value::from_iter(listed.iter().map(|it| it["taken"].clone())), json!([1, 2, 1, 1, 1]));
     assert!(node.get(&path)["ends_at"].as_str().unwrap().starts_with("2083-07-18"));
 }
+
+#[test]
+fn cancelling_a_day_needs_a_choice_about_sold_passes() {
+    let node = TestNode::start();
+    let prices = json!({ "adult": "10" });
+    let day = |name: &str, date: u8| {
+        let [from, until] = [12, 23].map(|hour| format!("2083-07-{date}T{hour}:00"));
+        json!({ "name": name, "capacity": 5, "prices": prices, "from": from, "until": until })
+    };
+    let pass = json!({ "name": "Weekend", "kind": "pass", "capacity": 5, "prices": prices, "includes": ["Friday", "Saturday"] });
+    let body = json!({
+        "event": { "name": "Fair", "time_zone": "+02:00", "test_mode": true },
+        "edits": { "currency": "EUR", "types": [{ "id": "adult" }], "products": [day("Friday", 16), day("Saturday", 17), pass] },
+    });
+    let path = format!("/v1/events/{}", node.post("/v1/events-from-products", &body.to_string())["event_id"]);
+    node.post(&format!("{path}/open"), "");
+    let cancel = |mut body: Value| {
+        (body["status"], body["sections"]) = (json!("cancelled"), json!(["Friday"]));
+        node.call("POST", &format!("{path}/sections/status"), &body.to_string())
+    };
+    assert_eq!(cancel(json!({ "preview": true })).status, 200);
+
+    let lines = json!({ "lines": [{ "section": 2, "quantity": 1 }] });
+    let hold = node.post(&format!("{path}/counter/holds"), &lines.to_string());
+    let is_refused = || {
+        let response = cancel(json!({}));
+        response.status == 400 && response.text().contains("keep_passes: is required")
+    };
+    assert!(is_refused());
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+    node.post(&format!("{path}/counter/orders"), &order.to_string());
+    assert!(is_refused());
+    assert_eq!(node.get(&format!("{path}/sections/status"))["cancelled"], json!([]));
+    assert_eq!(cancel(json!({ "keep_passes": false })).json()["tickets"], 1);
+}

@@ -55,6 +55,9 @@ test("cancelling a day refunds its buyers, and emails only them and the holders 
   const dialog = page.getByRole("dialog");
   await go(page, `#/events/${id}/products`);
   await press(page, "Cancel and refund Sunday");
+  const refundPasses = dialog.getByRole("radio", { name: /^Cancel them too/ });
+  assert.equal(await refundPasses.isChecked(), false);
+  await refundPasses.click();
   await dialog.getByText("Tickets to cancel: 2").waitFor();
   await inspect(page, "sections-cancel");
   await dialog.getByRole("radio", { name: /^Keep them valid/ }).click();

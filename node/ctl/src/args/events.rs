@@ -177,9 +177,12 @@ pub enum Events {
     CancelSections {
         #[command(flatten)]
         selection: Sections,
-        /// Keep passes valid for their other days, instead of refunding them.
+        /// Keep passes valid for their other days. If passes are sold, this or --refund-passes is required.
         #[arg(long)]
         keep_passes: bool,
+        /// Cancel the passes too, and refund them in full even if they were used.
+        #[arg(long, conflicts_with = "keep_passes")]
+        refund_passes: bool,
         /// Confirm the cancellation.
         #[arg(long, required_unless_present = "dry_run")]
         yes: bool,

@@ -486,6 +486,7 @@ console-detail-season-unpriced = save the season's prices before you offer renew
 console-detail-seats-few = not enough matching seats ({ $count } available): request fewer
 console-detail-seats-gone = no matching seats are left
 console-detail-seats-held = no matching seats are available; { $count } are held and may be released
+console-detail-sections-passes = is required, because sold passes include this day. Set it to true (--keep-passes) to keep them valid for their other days, or to false (--refund-passes) to refund them in full
 console-detail-sell-changed = the amount to pay has changed. Clear the cart and start again
 console-detail-sell-free_gift_card = only staff who may refund can give a gift card away. Ask a manager
 console-detail-sell-group = the counter sells group tickets only to at least { $needed } people together. Add tickets, or choose another ticket type

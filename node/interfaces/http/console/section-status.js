@@ -31,14 +31,15 @@ export async function changeSections(eventId, { status, sections, name }) {
       effects.holds > 0 && h("p", {}, t("sections.holds", { count: effects.holds })),
     ];
   }
-  const summary = h("div", { "aria-live": "polite" }, describe(withPasses));
+  const needsChoice = withoutPasses.tickets !== withPasses.tickets || withoutPasses.holds !== withPasses.holds;
+  const summary = h("div", { "aria-live": "polite" }, !needsChoice && describe(withPasses));
   /** @param {Event} event */
   function onchange({ target }) {
     const keeps = target instanceof HTMLInputElement && target.value === "keep";
     fill(summary, describe(keeps ? withoutPasses : withPasses));
   }
   const passes =
-    withoutPasses.tickets !== withPasses.tickets &&
+    needsChoice &&
     choices(
       t("sections.passes", { names: withPasses.passes.join(", ") }),
       "passes",
@@ -47,8 +48,9 @@ export async function changeSections(eventId, { status, sections, name }) {
         label: t(`sections.passes.${value}`),
         hint: t(`sections.passes.${value}.hint`),
       })),
-      "refund",
+      "",
     );
+  if (passes) for (const radio of passes.querySelectorAll("input")) radio.required = true;
 
   return new Promise((resolve) => {
     dialog(t(`sections.${status}`, { name }), (close) =>

@@ -27,9 +27,10 @@ pub struct SetSectionStatus {
     /// Local dates such as `2027-03-02`. Each selects all time slots of that day.
     #[serde(default)]
     pub days: Vec<String>,
-    /// Keeps the passes that include a cancelled day valid for their other days, without a refund or a message.
-    #[serde(default)]
-    pub keep_passes: bool,
+    /// Whether the passes that include a cancelled day stay valid for their other days, or are refunded in full.
+    /// Required if any is sold or held.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub keep_passes: Option<bool>,
     /// Reports the effects without changing anything.
     #[serde(default)]
     pub preview: bool,

@@ -32,15 +32,23 @@ impl Admin {
         let replica = self.fresh_replica(event_id).await?;
         let map = self.seat_names(&replica).await?;
         let sections = request.indices(&map)?;
-        let (status, keeps_passes, named) =
-            (SectionStatus::from(request.status), request.keep_passes, sections.clone());
+        let (status, choice, named) = (SectionStatus::from(request.status), request.keep_passes, sections.clone());
+        let keeps_passes = choice == Some(true);
         let read = self.read(&replica, move |sale, _| {
             let currency = sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals));
             let is_final = named.iter().all(|it| sale.section_status(*it) == SectionStatus::Cancelled);
-            (sale.preview_section_status(&named, status, keeps_passes), currency, is_final)
+            let preview = |keeps_passes| sale.preview_section_status(&named, status, keeps_passes);
+            let if_kept = (choice.is_none() && status == SectionStatus::Cancelled).then(|| preview(true));
+            (preview(keeps_passes), if_kept, currency, is_final)
         });
-        let (preview, currency, is_final) = read.await?;
+        let (preview, if_kept, currency, is_final) = read.await?;
         let preview = preview.map_err(Problem::rejected)?;
+        // Omitting the choice must not make a refund that cannot be undone.
+        let [ended, ended_if_kept] = [Some(&preview), if_kept.as_ref().and_then(|it| it.as_ref().ok())]
+            .map(|it| it.map(|it| (it.orders.iter().map(|it| it.tickets).sum::<u32>(), it.holds.len())));
+        if ended_if_kept.is_some() && ended_if_kept != ended {
+            return Err(Problem::bad_request(onsale_units::message!("sections.passes").prefixed("keep_passes")).into());
+        }
         if is_final && status == SectionStatus::Open {
             return Err(Problem::bad_request(
                 "sections: a cancelled section cannot be reopened. Add a new one instead",

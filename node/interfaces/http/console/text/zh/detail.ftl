@@ -432,6 +432,7 @@ console-detail-season-unpriced = 请先保存本赛季的价格，再开放续�
 console-detail-seats-few = 符合条件的座位仅剩 { $count } 个，请减少数量。
 console-detail-seats-gone = 符合条件的座位已售完。
 console-detail-seats-held = 没有符合条件的座位；另有 { $count } 个暂被占用，可能会释放。
+console-detail-sections-passes = 已售通票包含该日，因此必须选择：让通票在其他日期保持有效，或全额退款
 console-detail-sell-changed = 应付金额已变化。请清空购物车后重新开始
 console-detail-sell-free_gift_card = 只有具备退款权限的人员才能赠送礼品卡，请联系经理。
 console-detail-sell-group = 售票处的拼团票须至少 { $needed } 人一起购买。请增加票数或选择其他票种
