@@ -76,7 +76,7 @@ fn every_interface_creates_the_same_settings() {
             "invited_only": true,
             "refunds_until": "start",
             "reserve_for_s": 12 * 3_600,
-            "closes_ms": starts_ms + 3 * HOUR_MS,
+            "closes_ms": starts_ms + HOUR_MS / 4,
             "unsafe": [],
         });
         assert_eq!(settings, expected, "{}", get("")["name"]);

@@ -36,6 +36,11 @@ impl SaleSummary {
         // Ignore the channel once the sale is closed, so that one archived summary can serve all channels.
         let is_closed = sale.phase_at(now_ms) == Phase::Closed;
         let channel = channel.filter(|_| !is_closed);
+        // A channel's sale may close before that of the counter.
+        let (phase, closes_ms) = match channel {
+            Some(_) => (sale.online_phase_at(now_ms), sale.online_sale_closes_ms()),
+            None => (sale.phase_at(now_ms), sale.sale_closes_ms()),
+        };
         let offer = Offer::of(sale, Some(&[]), channel.unwrap_or(ChannelId(0)), now_ms);
         let (available_now, available_later) =
             channel.map_or_else(|| crate::slots::tickets_left(sale, now_ms), |_| (offer.tickets, offer.later));
@@ -45,7 +50,7 @@ impl SaleSummary {
         let is_before_opening = reminder_times.is_some_and(|(_, opens_ms)| now_ms < opens_ms);
         let transport_line = policy.inventory.line.as_ref();
         SaleSummary {
-            phase: match sale.phase_at(now_ms) {
+            phase: match phase {
                 Phase::Announced => EventPhase::Announced,
                 Phase::Open => EventPhase::Open,
                 Phase::Paused => EventPhase::Paused,
@@ -68,12 +73,12 @@ impl SaleSummary {
             popularity: u64::from(orders_since(sale, now_ms.saturating_sub(DAY_MS)))
                 + room.map_or(0, |room| room.visitor_counts().waiting),
             sale_opens_at_ms: opens_at_ms(sale),
-            sale_closes_at_ms: sale.sale_closes_ms().unwrap_or(0),
+            sale_closes_at_ms: closes_ms.unwrap_or(0),
             takes_reminders: is_before_opening && !cancelled,
             cancelled,
             // Held tickets may yet be released.
             sold_out: counts.held == 0 && available_now == 0 && available_later == 0,
-            tickets_available: if is_closed { 0 } else { available_now },
+            tickets_available: if phase == Phase::Closed { 0 } else { available_now },
             stops: transport_line.map_or_else(Vec::new, |line| line.stops.clone()),
         }
     }
