@@ -147,6 +147,23 @@ fn opening_publishes_an_event_unless_it_was_made_a_draft() {
 }
 
 #[test]
+fn partners_find_test_events_only_on_request_once_a_shop_is_public() {
+    let node = TestNode::start_with(|config| config.shop.public_url = "https://tickets.example".into());
+    let event = node.add_event(OPERA);
+    node.put(&format!("/v1/events/{event}/listing"), r#"{"draft": false}"#);
+    let search = |request: pb::SearchEventsRequest| {
+        node.shop_rpc::<pb::SearchEventsResponse>("search_events", request).unwrap().events.len()
+    };
+    let counts = [false, true].map(|include_test_events| {
+        let request = pb::ListEventsRequest { include_test_events, ..Default::default() };
+        let listed: pb::ListEventsResponse = node.shop_rpc("list_events", request).unwrap();
+        (listed.events.len(), search(pb::SearchEventsRequest { include_test_events, ..Default::default() }))
+    });
+    assert_eq!(counts, [(0, 0), (1, 1)]);
+    assert_eq!(search(pb::SearchEventsRequest { event_ids: vec![event], ..Default::default() }), 1);
+}
+
+#[test]
 fn draft_on_sale_opens_only_through_its_private_link() {
     let node = TestNode::start();
     let [event, other] = [(); 2].map(|()| create(&node, now_ms() + HOUR_MS));

@@ -42,6 +42,15 @@ impl Catalogue {
     pub(crate) fn new(port: Port) -> Catalogue {
         Catalogue { port, seat_maps: Arc::default(), events: Arc::default() }
     }
+
+    /// Returns whether a list has events in test mode. A partner that takes the money itself would otherwise sell their
+    /// tickets as real ones. A trial on loopback has no such partner.
+    fn shows_test_events(&self, is_asked: bool) -> bool {
+        let is_trial = |it: &crate::Partners| {
+            !it.config.providers.has_remote_partners() && !it.config.providers.has_any_public_shop()
+        };
+        is_asked || self.port.partners().is_ok_and(is_trial)
+    }
 }
 
 #[tonic::async_trait]
@@ -65,7 +74,8 @@ impl CatalogueService for Catalogue {
 
     async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<Response<ListEventsResponse>, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
-        let ListEventsRequest { page_size, page_token, .. } = request.into_inner();
+        let ListEventsRequest { page_size, page_token, include_test_events } = request.into_inner();
+        let shows_tests = self.shows_test_events(include_test_events);
         let mut violations = onsale_engine::input::Violations::default();
         let page_size = match page_size as usize {
             0 => PAGE_DEFAULT,
@@ -92,6 +102,7 @@ impl CatalogueService for Catalogue {
             after = last.sale;
             let is_visible = |event: &EventEntry| {
                 reader.bound.can_access(&event.organiser)
+                    && (shows_tests || !event.test_mode)
                     && sellers.lists(event.sale, reader.partner)
                     && !event.listing.as_deref().is_some_and(catalogue::is_private)
             };
@@ -123,6 +134,7 @@ impl CatalogueService for Catalogue {
             },
         };
         let by_id = !request.get_ref().event_ids.is_empty();
+        let shows_tests = self.shows_test_events(by_id || request.get_ref().include_test_events);
         let sellers = SellerRule::of(self.port.router().as_ref());
         // Drafts, and events that the partner may not sell, are hidden from searches. A lookup by ID finds them,
         // unless they are both.
@@ -130,6 +142,7 @@ impl CatalogueService for Catalogue {
             let is_draft = entry.listing.as_ref().is_some_and(|it| it.is_draft);
             let may_sell = || sellers.lists(entry.sale, reader.partner);
             reader.bound.can_access(&entry.organiser)
+                && (shows_tests || !entry.test_mode)
                 && if by_id { !is_draft || may_sell() } else { !is_draft && may_sell() }
         };
         let router = self.port.router().as_ref();

@@ -90,6 +90,7 @@ pub async fn selector(change: &OrderChange<'_>, places: &[u32], chosen: u64) -> 
     }
     let request = api::SearchEventsRequest {
         series_id: own.series_id,
+        include_test_events: own.test_mode,
         only_current: true,
         page_size: DATES_MAX,
         ..Default::default()

@@ -28,6 +28,7 @@ impl Catalogue {
     async fn search(cx: &Context, only_live: bool) -> Result<Catalogue, Error> {
         let all = api::SearchEventsRequest {
             only_live,
+            include_test_events: !only_live,
             only_current: true,
             one_per_series: true,
             page_size: PAGE_SIZE,

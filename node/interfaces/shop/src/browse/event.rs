@@ -281,6 +281,7 @@ async fn other_dates(cx: &Context, event: &api::Event) -> Markup {
         series_id: event.series_id,
         only_current: true,
         only_live: !event.test_mode,
+        include_test_events: event.test_mode,
         page_size: DATES_MAX,
         ..Default::default()
     };
@@ -315,6 +316,7 @@ async fn related(cx: &Context, event: &api::Event) -> Markup {
     let popular = api::SearchEventsRequest {
         only_current: true,
         only_live: !event.test_mode,
+        include_test_events: event.test_mode,
         one_per_series: true,
         order: api::EventOrder::Hot.into(),
         page_size: RELATED_MAX as u32 + 1,

@@ -74,6 +74,7 @@ impl Search {
             first_day,
             last_day,
             organiser,
+            // The caller decides which events are visible.
             include_test_events: _,
             one_per_series: _,
             with_facets: _,
