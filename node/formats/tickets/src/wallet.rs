@@ -143,6 +143,13 @@ mod tests {
     }
 
     #[test]
+    fn only_the_pass_that_stays_on_the_phone_has_the_name() {
+        let (google, apple) = passes(&PassContent { holder: "Ada Example".into(), ..face(&[]) });
+        assert!(!format!("{} {}", google.class, google.object).contains("Ada"));
+        assert!(apple.to_string().contains("Ada Example"));
+    }
+
+    #[test]
     fn a_pass_shows_all_its_places_and_no_empty_field() {
         let (google, apple) = passes(&face(&[["Floor", "", ""]]));
         assert_eq!(

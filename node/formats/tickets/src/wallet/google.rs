@@ -29,7 +29,8 @@ impl Pass {
     pub fn new(content: &PassContent, style: &Style, issuer_id: &str) -> Pass {
         let class = class(content, style, issuer_id);
         let localized = |text: &str| localized(style, text);
-        // The pass omits the static code, because a screenshot of that would stay valid.
+        // The pass omits the static code, because a screenshot of that would stay valid. It omits the holder's
+        // name, because Google stores the object where no erasure reaches.
         let mut object = json!({
             "id": format!("{issuer_id}.{}", content.serial()),
             "classId": class["id"],
@@ -46,9 +47,6 @@ impl Pass {
                 },
             },
         });
-        if !content.holder.is_empty() {
-            object["ticketHolderName"] = json!(content.holder);
-        }
         if !content.ticket_type.is_empty() {
             object["ticketType"] = localized(&content.ticket_type);
         }
