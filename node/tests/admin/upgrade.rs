@@ -13,7 +13,7 @@ use crate::support::program::{ONSALE, as_operator, stdout_of};
 /// Release 0.4 serves the data of 0.2 at its old log level, and so can add events to it.
 #[test]
 #[ignore = "upgrade: needs the programs of the releases"]
-fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
+fn past_dated_and_misdated_events_are_reported_and_sell_only_tickets_that_admit() {
     let mut cluster = Fixture::start_program(F52B6D6E, "one-node", &V0_4.program());
     let plan = "[[section]]\nname = 'Floor'\nplaces = 8\n[[section]]\nname = 'Roof'\nplaces = 8";
     for (name, starts_at, policy) in [
@@ -41,15 +41,17 @@ fn past_dated_and_misdated_events_are_reported_and_keep_selling() {
         let text = reported(name).to_string();
         assert!(text.contains(warning) && !text.contains("Resale needs"), "{text}");
         let path = format!("/v1/events/{}", reported(name)["event_id"]);
-        let roof = json!({ "lines": [{ "quantity": 1, "section": 1 }] }).to_string();
-        let held = caller.call(key, "POST", &format!("{path}/counter/holds"), roof.as_bytes());
-        assert!(held.status < 300, "{name}: {}", held.json());
-        // The file has the new rule too, and is still valid.
-        let source = caller.read(key, &format!("{path}/policy"))["source"].take();
-        let source = source.as_str().unwrap();
-        assert_eq!(source.matches("no-entry").count(), 1, "{source}");
-        std::fs::write(cluster.local().directory().join("policy.toml"), source).unwrap();
+        let hold = |section: u16| {
+            let lines = json!({ "lines": [{ "quantity": 1, "section": section }] }).to_string();
+            caller.call(key, "POST", &format!("{path}/counter/holds"), lines.as_bytes())
+        };
+        let refused = hold(1).json().to_string();
+        assert!(refused.contains("NO_ENTRY"), "{name}: {refused}");
+        assert_eq!(hold(0).status < 300, name == "Exhibition");
+        std::fs::write(cluster.local().directory().join("policy.toml"), "entry.sections = ['Floor', 'Roof']").unwrap();
         ctl(&cluster, &format!("policy set {name} policy.toml"));
+        let held = hold(1);
+        assert!(held.status < 300, "{name}: {}", held.json());
     }
 
     // Despite its past start, the event stays open until it gets an end. A PATCH updates the phase before it responds.

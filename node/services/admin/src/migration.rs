@@ -5,7 +5,6 @@
 //! steps        examines the events, waits for the level, runs the jobs, lets the node serve, and takes snapshots
 //! record       this node's progress and report, in a file
 //! effects      what the new level changes for an event
-//! entry_rules  job: keeps tickets on sale that no entry rule admits
 //! schedules    job: gives each sale its dates from the map
 //! holders      job: records who holds the money of earlier payments
 //! empty_conditions  job: makes the empty conditions of stored price lists match nobody
@@ -13,7 +12,7 @@
 //! records      job: moves cash sessions and halls from the map to their organisers
 //! ```
 //!
-//! Every job derives its work from replicated state, and so is safe to repeat. All but `entry_rules` also run in the
+//! Every job derives its work from replicated state, and so is safe to repeat. All also run in the
 //! background on any node, for frozen sales and for what release 0.4 or a restore left unfinished.
 //!
 //! The parts that need a lower layer are `onsale_cluster::migration`, which raises the level and moves uploads to
@@ -23,7 +22,6 @@
 mod copy;
 pub(crate) mod effects;
 mod empty_conditions;
-mod entry_rules;
 mod events;
 mod holders;
 mod record;

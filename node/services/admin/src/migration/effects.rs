@@ -103,16 +103,16 @@ fn effects(feature: Feature) -> Vec<Effect> {
             ("A new date or venue notifies the buyers and offers them a refund.", |sale, _| is_in_use(sale)),
         ],
         SalesGuard => vec![
-            ("It sells tickets that no entry rule admits. So that they stay on sale, the migration adds a rule for \
-              the door `no-entry`, unless the sale is frozen. Give those tickets the right rule, and remove that one.",
+            ("It has tickets that no entry rule admits, so every gate refuses them. They are off sale until you give \
+              them a rule.",
              |sale, _| is_selling(sale) && !sale.tickets_without_entry().is_empty()),
             ("A ticket can no longer be sold once its time slot or entry rule has ended.",
              |sale, _| is_selling(sale) && sale.policy().entry.rules.iter().any(|rule| rule.until_ms > 0)),
             ("Resale needs an open sale.", |sale, _| resells(sale)),
         ],
         MisdatedEntryStopsSales => vec![
-            ("Its entry rules end before the event. So that it stays on sale, the migration adds a rule for the door \
-              `no-entry`, unless the sale is frozen. Correct the dates, and remove that rule.",
+            ("Its entry rules end before the event, so every gate refuses its tickets. It sells nothing until you \
+              correct their dates.",
              |sale, entry| is_selling(sale) && is_misdated(sale, entry)),
         ],
         BuyersPerPartner | OldKeysStayUsable | NoSuchSeats | LatestHoldEnding | HouseBoxOffice =>
@@ -188,7 +188,7 @@ fn lacks_end(sale: &Sale, entry: &SaleEntry) -> bool {
 
 /// Returns whether all entry rules end more than a day before the event starts. This mirrors
 /// `Sale::entry_misses_event`, which works only at the new log level.
-pub(super) fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
+fn is_misdated(sale: &Sale, entry: &SaleEntry) -> bool {
     let starts_ms = u64::try_from(entry.starts_at_ms).ok().max(sale.event_starts_ms());
     let day_before_ms = starts_ms.unwrap_or(0).saturating_sub(86_400_000);
     sale.policy().inventory.slots.is_empty() && entry_ends_ms(sale).is_some_and(|ends_ms| ends_ms < day_before_ms)

@@ -19,7 +19,7 @@ const INTERVAL: Duration = Duration::from_secs(5);
 
 impl Admin {
     /// Runs an event's jobs if this node leads it. Returns whether the local replica has their results.
-    pub(super) async fn migrate_event(&self, event_id: u64, lacks_entry: bool) -> Answer<bool> {
+    pub(super) async fn migrate_event(&self, event_id: u64) -> Answer<bool> {
         let cluster = &self.parts.cluster;
         let Some(replica) = self.router().assigned_replica(SaleId(event_id)) else {
             return Ok(true);
@@ -29,9 +29,6 @@ impl Admin {
             return Ok(true);
         }
         if cluster.leader(replica.group()) == Some(cluster.node_id()) {
-            if lacks_entry {
-                self.add_entry_rules(event_id).await?;
-            }
             let synced = self.repair_schedule(event_id).await;
             self.adopt_level(&replica).await?;
             // Once the dates are stored, what remains is the time zone and the test mode, which the background retries.
@@ -40,9 +37,6 @@ impl Admin {
             }
             // It may need a payment account that is unavailable. Sales do not depend on it, and the background retries.
             let _retried = self.record_earlier_holders(event_id).await;
-        }
-        if lacks_entry && self.lacks_entry_rules(event_id).await? {
-            return Ok(false);
         }
         Ok(self.has_served_level(&replica).await? && self.has_schedule(event_id).await?)
     }

@@ -1,6 +1,5 @@
 //! The file in which a node keeps the progress and the report of its migration.
 
-use std::collections::BTreeSet;
 use std::fs;
 use std::io::{self, Write as _};
 use std::path::Path;
@@ -16,14 +15,12 @@ pub(super) struct Record {
     pub from_level: Level,
     /// The local events whose behaviour changes, by ID. It is `None` until they have been examined.
     pub events: Option<Vec<AffectedEvent>>,
-    /// The events that still need an entry rule to stay on sale.
-    pub lacking_entry: BTreeSet<u64>,
     pub is_finished: bool,
 }
 
 impl Record {
     pub fn new(from_level: Level) -> Record {
-        Record { from_level, events: None, lacking_entry: BTreeSet::new(), is_finished: false }
+        Record { from_level, events: None, is_finished: false }
     }
 
     pub fn read(data_dir: &Path) -> anyhow::Result<Option<Record>> {

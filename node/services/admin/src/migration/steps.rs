@@ -1,6 +1,5 @@
 //! Takes a node through its migration. After a crash it starts again from the top, and skips what is done.
 
-use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
@@ -9,12 +8,11 @@ use onsale_api::operation::{Answer, Refusal};
 use onsale_api::responses::AffectedEvent;
 use onsale_cluster::level::{self, Level};
 use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_domain::Feature;
 use onsale_domain::ids::SaleId;
 use tokio::time::{Instant, sleep};
 
 use super::record::Record;
-use super::{Migration, copy, effects, entry_rules};
+use super::{Migration, copy, effects};
 use crate::Admin;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -26,7 +24,7 @@ const JOBS_AT_ONCE: usize = 16;
 
 #[derive(Clone, Debug)]
 enum Job {
-    Event { id: u64, lacks_entry: bool },
+    Event(u64),
     Organiser(String),
 }
 
@@ -46,10 +44,7 @@ impl Admin {
         self.wait_in_migration(|| has_risen() && cluster.is_caught_up()).await;
         tracing::info!(level = level::SERVED, "migration: the log level has risen");
 
-        self.run_jobs(&record.lacking_entry).await;
-        // An organiser may remove the new entry rules, and a restart must not add them again.
-        record.lacking_entry.clear();
-        migration.save(&record).await;
+        self.run_jobs().await;
         cluster.end_migration();
         tracing::info!("migration: the events are migrated, and this node serves");
 
@@ -93,8 +88,7 @@ impl Admin {
         if from_level < level::SERVED {
             record.from_level = from_level;
             for entry in self.local_events() {
-                let (event, lacks_entry) = self.examine_event(entry, from_level).await;
-                record.lacking_entry.extend(lacks_entry.then_some(event.event_id));
+                let event = self.examine_event(entry, from_level).await;
                 events.extend((!event.changes.is_empty()).then_some(event));
             }
         }
@@ -102,29 +96,22 @@ impl Admin {
         record.events = Some(events);
     }
 
-    /// Also returns whether the event needs an entry rule to stay on sale.
-    async fn examine_event(&self, entry: SaleEntry, from_level: Level) -> (AffectedEvent, bool) {
+    async fn examine_event(&self, entry: SaleEntry, from_level: Level) -> AffectedEvent {
         let (event_id, name) = (entry.sale_id, entry.name.clone());
-        let is_guarded = Feature::SalesGuard.is_active_at(from_level);
         let found = match self.router().assigned_replica(SaleId(event_id)) {
             Some(replica) => {
-                let read = replica.peek(move |sale| {
-                    let changes = effects::changes(from_level, level::SERVED, Some((sale, &entry)));
-                    (changes, !is_guarded && entry_rules::stop_sales(sale, &entry))
-                });
+                let read = replica.peek(move |sale| effects::changes(from_level, level::SERVED, Some((sale, &entry))));
                 read.await.ok()
             }
             None => None,
         };
         let examined = found.is_some();
-        let (changes, lacks_entry) =
-            found.unwrap_or_else(|| (effects::changes(from_level, level::SERVED, None), false));
-        let event = AffectedEvent { event_id, name, examined, changes };
-        (event, lacks_entry)
+        let changes = found.unwrap_or_else(|| effects::changes(from_level, level::SERVED, None));
+        AffectedEvent { event_id, name, examined, changes }
     }
 
-    async fn run_jobs(&self, lacking_entry: &BTreeSet<u64>) {
-        let mut jobs = self.migration_jobs(lacking_entry);
+    async fn run_jobs(&self) {
+        let mut jobs = self.migration_jobs();
         let (started, mut advanced_at) = (Instant::now(), Instant::now());
         while !jobs.is_empty() {
             let attempts = stream::iter(std::mem::take(&mut jobs)).map(|job| self.attempt(job));
@@ -146,11 +133,8 @@ impl Admin {
         }
     }
 
-    fn migration_jobs(&self, lacking_entry: &BTreeSet<u64>) -> Vec<Job> {
-        let events = self
-            .local_events()
-            .into_iter()
-            .map(|entry| Job::Event { id: entry.sale_id, lacks_entry: lacking_entry.contains(&entry.sale_id) });
+    fn migration_jobs(&self) -> Vec<Job> {
+        let events = self.local_events().into_iter().map(|entry| Job::Event(entry.sale_id));
         let map = self.map();
         let owners = map.owners_of_records().into_iter();
         events.chain(owners.map(|name| Job::Organiser(name.to_owned()))).collect()
@@ -159,7 +143,7 @@ impl Admin {
     /// Returns the job, and whether it is done.
     async fn attempt(&self, job: Job) -> (Job, Answer<bool>) {
         let result = match &job {
-            Job::Event { id, lacks_entry } => self.migrate_event(*id, *lacks_entry).await,
+            Job::Event(id) => self.migrate_event(*id).await,
             Job::Organiser(name) => self.migrate(name).await.map(|_| true),
         };
         (job, result)
