@@ -118,6 +118,20 @@ fn wechat_pay_without_its_v2_key_is_listed_and_refused_beyond_loopback() {
 }
 
 #[test]
+fn stripe_account_with_payments_takes_only_a_key_of_its_merchant() {
+    let (site, opera, _) = Site::start(1, LOOPBACK);
+    let env = TestEnv::new("stripe");
+    let key = |key: &str| json!({ "settings": { "secret_key": key } });
+    for change in [form(&env), key("sk_of_another_merchant"), key("sk_mock")] {
+        site.ok(&opera.key, SAVE_ACCOUNT, change);
+    }
+    site.buy(opera.event, &env, "opera");
+    site.fails(&opera.key, SAVE_ACCOUNT, key("sk_of_another_merchant"), "key of the same merchant");
+    site.fails(&opera.key, SAVE_ACCOUNT, key("sk_mistyped"), "401");
+    site.ok(&opera.key, SAVE_ACCOUNT, key("sk_live_mock"));
+}
+
+#[test]
 fn account_serves_only_the_events_of_its_organiser() {
     let (site, opera, club) = Site::start(1, LOOPBACK);
     let (opera_env, club_env) = (TestEnv::new("stripe"), TestEnv::new("stripe"));
@@ -147,7 +161,7 @@ fn account_serves_only_the_events_of_its_organiser() {
     site.pay(&opera_env, &payment);
     site.deliver(&opera_env, &["again", "opera"]);
     let usage = site.ok(&opera.key, &bind.replace("PUT", "GET"), Null)["usage"].take();
-    assert_eq!(usage, json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } }));
+    assert_eq!(usage, json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0, "latest_charge": "ch_000000" } }));
 
     // Only an operator can attach the sandbox. Names ignore case, and duplicates are dropped.
     let sandbox = json!({ "accounts": ["sandbox"] });
@@ -191,7 +205,7 @@ fn node_without_a_replica_does_not_count_a_merchant_twice() {
     let route = format!("GET /v1/events/{}/payment-accounts", opera.event);
     assert_eq!(
         site.ok(&opera.key, &route, Null)["usage"],
-        json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0 } })
+        json!({ "opera": { "paid_orders": 1, "unfinished_payments": 0, "latest_charge": "ch_000000" } })
     );
 }
 

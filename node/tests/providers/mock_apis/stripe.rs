@@ -42,6 +42,9 @@ impl MockApi for Stripe {
             ["GET", "c", "pay", id] => store.pay(index(id), store.submitted(), |store| {
                 event(store, session(store, index(id)))
             }),
+            ["GET", "v1", "charges", _] if request.header("authorization") == "Bearer sk_of_another_merchant" => {
+                error(404, "resource_missing")
+            }
             _ if !KEYS.contains(&request.header("authorization")) => {
                 error(401, "invalid_request_error")
             }

@@ -116,6 +116,9 @@ pub async fn save(caller: &Caller, name: &str, form: PaymentAccountForm) -> Answ
             return Err(Problem::new(Reason::Conflict, onsale_units::message!("accounts.merchant")).into());
         }
     }
+    if let Some(old) = old.as_ref().filter(|it| it.kind == "stripe") {
+        Box::pin(check_stripe_key(caller, old, &account)).await?;
+    }
     let changes_fee = old.is_some_and(|old| fee(&old) != fee(&account));
     if changes_fee {
         // Only the events remember former fees. Each records the current one when it reports its usage.
@@ -162,6 +165,45 @@ fn merchant(account: &PutPaymentAccount) -> [Option<String>; 2] {
     let mut settings = stored::settings(account);
     let name = if account.kind == "alipay" { "app_id" } else { "merchant_id" };
     [name, "account_id"].map(|name| settings.remove(name))
+}
+
+/// Refuses a new key with which Stripe knows none of the account's charges. The key alone says who is paid.
+async fn check_stripe_key(caller: &Caller, old: &PutPaymentAccount, new: &PutPaymentAccount) -> Answer<()> {
+    /// One charge may be unknown because it was made with an earlier key in Stripe's test mode.
+    const CHARGES_MAX: usize = 5;
+
+    let admin = &*caller.admin;
+    let master = master_key(admin).await?;
+    let [old_key, new_key] = [old, new].map(|it| stored::decrypt(it, &master)?.remove("secret_key"));
+    // Test money needs no refund, and a live key never finds it.
+    if old_key == new_key || old_key.is_some_and(|it| it.contains("_test_")) {
+        return Ok(());
+    }
+    let refusal = |message: onsale_units::Message| Problem::new(Reason::Conflict, message);
+    let (usages, unavailable) = events::usage_by_event(caller, new).await?;
+    let charges = Vec::from_iter(usages.into_iter().filter_map(|it| it.latest_charge).take(CHARGES_MAX));
+    if charges.is_empty() {
+        return match unavailable.first() {
+            Some(&event) => Err(refusal(onsale_units::message!("accounts.key_waits", event)).into()),
+            None => Ok(()),
+        };
+    }
+    let provider = admin.providers().open_stored(new, &master).map_err(Problem::bad_request)?;
+    let Some(client) = provider.live_account() else {
+        return Ok(());
+    };
+    admin.admit_account_test(&new.organiser)?;
+    for charge in charges {
+        match client.has_charge(charge).await {
+            Ok(true) => return Ok(()),
+            Ok(false) => {}
+            Err(error) => {
+                let why = error.to_string();
+                return Err(refusal(onsale_units::message!("accounts.key_untested", why)).into());
+            }
+        }
+    }
+    Err(refusal(onsale_units::message!("accounts.key_foreign")).into())
 }
 
 /// Returns the settings of the platform's fee as they were typed.

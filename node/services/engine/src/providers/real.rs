@@ -184,6 +184,14 @@ impl LiveAccount {
         self.run_urgent(|account| account.test()).await
     }
 
+    /// Returns whether the provider finds a charge with these credentials.
+    pub async fn has_charge(&self, charge: String) -> Result<bool, Failure> {
+        match self.run_urgent(move |account| account.look_up_charge(&charge)).await {
+            Err(Failure::Refused(reason)) if reason.contains("HTTP 404") => Ok(false),
+            found => found.map(|_| true),
+        }
+    }
+
     /// Polls a payment's status.
     pub async fn poll_status(&self, terms: PaymentTerms) -> Result<PaymentStatus, Failure> {
         self.step(Priority::Poll, move |account| account.ask(&terms)).await

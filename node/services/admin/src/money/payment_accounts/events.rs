@@ -34,6 +34,9 @@ pub struct AccountUsage {
     /// Payments that are open, unmatched or due to be refunded.
     pub unfinished_payments: u64,
     pub paid_orders: u64,
+    /// The provider's ID for the latest charge, unless the event is in test mode.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub latest_charge: Option<String>,
 }
 
 #[derive(Deserialize, JsonSchema)]
@@ -96,8 +99,11 @@ fn available(admin: &Admin, event_id: u64, organiser: &str, caller: &Operator) -
     .collect()
 }
 
-/// Adds up what still depends on an account, in all events that could have used it.
-pub(super) async fn usage(caller: &Caller, account: &PutPaymentAccount) -> Result<AccountRemoval, Problem> {
+/// Returns an account's usage in each event that has used it, and the events that could not be asked.
+pub(super) async fn usage_by_event(
+    caller: &Caller,
+    account: &PutPaymentAccount,
+) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
     let (admin, map) = (&*caller.admin, caller.admin.map());
     let events: Vec<_> = map
         .sales
@@ -109,16 +115,23 @@ pub(super) async fn usage(caller: &Caller, account: &PutPaymentAccount) -> Resul
     let (results, unavailable) = caller
         .query_each_event(&events, "payment-accounts", |event_id| show(admin, event_id, &caller.by).boxed())
         .await?;
-    let usages = || results.iter().filter_map(|it| it.usage.get(&account.name));
+    let usages = results.into_iter().filter_map(|mut it| it.usage.remove(&account.name));
+    Ok((usages.collect(), unavailable.iter().map(|it| it.event_id).collect()))
+}
+
+/// Adds up what still depends on an account, in all events that could have used it.
+pub(super) async fn usage(caller: &Caller, account: &PutPaymentAccount) -> Result<AccountRemoval, Problem> {
+    let (usages, unavailable_events) = usage_by_event(caller, account).await?;
+    let map = caller.admin.map();
     // The map holds the unmatched payments for events that no longer exist.
     let unmatched_payments = map.unmatched_payments.keys();
     let unmatched = unmatched_payments.filter(|id| id.provider == account.name).count() as u64;
     Ok(AccountRemoval {
         is_deleted: false,
         is_last_account: false,
-        unfinished_payments: unmatched + usages().map(|it| it.unfinished_payments).sum::<u64>(),
-        paid_orders: usages().map(|it| it.paid_orders).sum(),
-        unavailable_events: unavailable.iter().map(|it| it.event_id).collect(),
+        unfinished_payments: unmatched + usages.iter().map(|it| it.unfinished_payments).sum::<u64>(),
+        paid_orders: usages.iter().map(|it| it.paid_orders).sum(),
+        unavailable_events,
     })
 }
 
@@ -132,6 +145,9 @@ fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
         // A charge counts for the provider that collected it, which may differ from the payment's current one.
         for charge in &payment.charges {
             let usage = usage.entry(payment.provider_of(charge).as_str().to_owned()).or_default();
+            if !sale.rules().test_mode {
+                usage.latest_charge = Some(String::from_utf8_lossy(charge.reference.as_bytes()).into_owned());
+            }
             if charge.owed() > 0 || charge.disposition == ChargeDisposition::Unmatched {
                 usage.unfinished_payments += 1;
             } else if charge.disposition == ChargeDisposition::Pays && charge.refunded() < charge.money.amount {
