@@ -92,7 +92,7 @@ impl fmt::Display for Step {
                     more => write!(f, " and {more} more"),
                 }
             }
-            Step::Policy(_) => write!(f, "set the policy for new orders"),
+            Step::Policy(_) => write!(f, "set the policy (its entry rules also apply to sold tickets)"),
             Step::Note(note) if note.is_empty() => write!(f, "remove the box office note"),
             Step::Note(_) => write!(f, "set the box office note"),
             Step::EnableQueue(queue) => {

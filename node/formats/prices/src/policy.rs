@@ -23,9 +23,9 @@ use toml::de::DeTable;
 
 pub use self::defaults::{DefaultEmail, PolicyDefaults, RefundEnd, has_key, refunds_until_end, returnable_group_types};
 pub use self::entry_faults::{EntryFault, entry_faults};
-pub use self::lockout::locks_out;
+pub use self::lockout::EntryChange;
 use self::names::Names;
-pub use self::reschedule::{missed_rules, named_zone, reschedule, shift, suits_start};
+pub use self::reschedule::{confirmed_start, missed_rules, named_zone, reschedule, shift, suits_start};
 use crate::fields::{Fields, Reader, Value};
 use crate::{Currency, ParseErrors, TimeParser};
 
@@ -186,7 +186,9 @@ impl Parser<'_> {
         self.check_sale_starts(fields, &policy);
         if self.cx.defaults.refuses_entry_faults && self.reader.error_count() == 0 {
             for fault in entry_faults(&policy) {
-                self.error(0..0, fault.message(&self.cx.sections));
+                let (key, row) = fault.row(&policy);
+                let span = self.list(fields.get(key)).get(row).map_or(0..0, |it| it.span());
+                self.error(span, fault.message(&policy, &self.cx.sections));
             }
         }
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());

@@ -115,9 +115,12 @@ console-detail-duration-hours = { $count } h
 console-detail-duration-minutes = { $count } min
 console-detail-duration-seconds = { $count } s
 console-detail-entry-add_on = the add-on "{ $name }" would open the main gate. Give it an entry rule of its own with `doors`, and list the other sections in theirs
+console-detail-entry-add_on_covered = this rule has no `sections`, so the add-on "{ $name }" would open the main gate. List the other sections here, and give the add-on a rule with `doors`
+console-detail-entry-add_on_doors = this rule has no `doors`, so the add-on "{ $name }" would open the main gate. Name the doors that it opens
 console-detail-entry-copy = the entry rules would turn away valid tickets, or let add-ons open the main gate. Correct them before you copy the event: see Unsafe settings
 console-detail-entry-doors = "{ $doors }" counts as one door, which no gate has. Write a list, like ["north", "south"]
 console-detail-entry-pass = the pass "{ $name }" would be refused on its second day. Give it an entry rule of its own, for example with `times_a_day = 1`
+console-detail-entry-pass_times = this rule allows one entry in all, so the pass "{ $name }" would be refused on its second day. Add `times_a_day = 1`, or `times = 1` if it is to enter only once
 console-detail-entry-period = an entry rule ends before it starts, so it admits nobody. Correct its `from` or `until`
 console-detail-event-past = { $name } is in the past. Check the year. To record a past event, create it without a date, and then set that
 console-detail-event-unpriced = the event has no prices, so the shop could sell nothing. Set them first
@@ -670,7 +673,7 @@ console-detail-terms-skip-slot = the visit starts outside its slot, or has no st
 console-detail-terms-skip-time = it is not valid at this time
 console-detail-terms-skip-total = the order is below its minimum total
 console-detail-terms-skip-types = the order has too few tickets of the required types
-console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold. Update `from` and `until`, or change the event's start first, which moves the entry rules
+console-detail-terms-locked_out = these times do not suit the event's date, so gates would refuse tickets that were sold for "{ $section }". Update `from` and `until`, or change the event's start first, which moves the entry rules. If you mean these rules, begin the policy with `entry_times_for = { $start }`
 console-detail-terms-empty_policy = the policy is empty, and would remove the event's rules for entry, refunds and payment. To return to the defaults, use `onsale ctl policy set --reset`, or `?reset=true`
 console-detail-terms-off_step = `floor` and the amounts of discounts must be multiples of `step`. Round them, or choose a smaller step
 console-detail-terms-unpriced_sale = the event has no prices. Set them first. If partners set their own, use `onsale ctl events open --without-prices`, or add `?without_prices=true`

@@ -142,6 +142,21 @@ fn file_sets_and_moves_an_event(node: &TestNode) {
         let output = apply(&format!("event = {event}"), day, entry);
         assert!(output.contains(expected), "{output}");
     }
+    node.order(best_hold(event, 1));
+    // After a short delay, the unchanged file would end entry early, unless it says that this is meant.
+    change(node, event, json!({ "starts_at": format!("{new} 20:30") }));
+    let set = |head: &str| {
+        write("policy.toml", &format!("{head}\nentry.until = {new}T21:00:00+05:30"));
+        ctl(node, &format!("policy set {event} policy.toml"))
+    };
+    let key = format!("entry_times_for = {new}T15:00:00Z");
+    for head in ["", &format!("entry_times_for = {new}T19:00:00+05:30")] {
+        let refusal = set(head);
+        assert!(refusal.contains(&key), "{refusal}");
+    }
+    let chosen = set(&key);
+    assert!(!chosen.contains("would refuse"), "{chosen}");
+    apply(&format!("event = {event}"), &new, &new);
     ctl(node, &format!("events listing {event} --city Kolkata"));
     let details = get_event(node, event);
     let listing = details.listing.unwrap();

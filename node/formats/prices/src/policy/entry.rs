@@ -11,6 +11,8 @@ use onsale_domain::policy::{Policy, ROWS_MAX};
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};
 
+/// The key with the start for which the entry times are meant.
+pub(super) const CONFIRMED_START: &str = "entry_times_for";
 const WEEKDAYS: [&str; 7] = ["monday", "tuesday", "wednesday", "thursday", "friday", "saturday", "sunday"];
 const YEAR_MS: u64 = 366 * 86_400_000;
 /// The offset table starts a year before the event, but no earlier than this: 1 January 2025.
@@ -23,6 +25,8 @@ impl Parser<'_> {
         let (entry, zone) = (fields.get("entry"), fields.get("time_zone"));
         let rules = self.rows(entry, ROWS_MAX, Self::entry_rule);
         let hour = fields.get("day_begins_at_hour").and_then(|value| self.reader.count(value, 0..24));
+        // Only `confirmed_start` uses it.
+        let _start = fields.get(CONFIRMED_START).and_then(|value| self.reader.timestamp(value));
         let counts_days = rules.iter().any(|rule| rule.weekdays != 0 || rule.per_day_max > 0);
         if let Some(entry) = entry.filter(|_| counts_days && zone.is_none()) {
             self.error(entry.span(), "weekdays and times_a_day need a time_zone, like \"Europe/Berlin\"");

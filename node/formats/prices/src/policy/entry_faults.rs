@@ -10,32 +10,56 @@ use toml::de::{DeTable, DeValue};
 use super::entry::{runs_into, uses_up};
 use crate::fields::{Fields, LIST_SEPARATORS};
 
+/// `rule` is the index of the entry rule that has the fault, or `None` if the policy has no rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum EntryFault {
     /// A pass for several days has a single entry, although no rule for it says so.
-    PassEntersOnce { section: u16 },
+    PassEntersOnce { section: u16, rule: Option<usize> },
     /// An add-on is admitted at every door.
-    AddOnOpensGates { section: u16 },
+    AddOnOpensGates { section: u16, rule: Option<usize> },
     /// One day's entry uses up that of a later day.
-    LaterDayUsedUp,
+    LaterDayUsedUp { rule: usize },
     /// An entry after midnight uses up that of the next day.
-    NightUsesNextDay,
+    NightUsesNextDay { rule: usize },
     /// A rule ends before it starts.
-    EmptyPeriod,
+    EmptyPeriod { rule: usize },
     /// Several doors are written as one, which no gate matches.
-    JoinedDoors { doors: String },
+    JoinedDoors { doors: String, rule: usize },
 }
 
 impl EntryFault {
-    pub fn message(&self, sections: &[String]) -> Message {
+    pub(super) fn message(&self, policy: &Policy, sections: &[String]) -> Message {
         let name = |section: &u16| sections.get(usize::from(*section)).cloned().unwrap_or_default();
+        let is_own = |rule: &Option<usize>| rule.is_some_and(|at| !policy.entry.rules[at].sections.is_empty());
         match self {
-            EntryFault::PassEntersOnce { section } => message!("entry.pass", name(section)),
-            EntryFault::AddOnOpensGates { section } => message!("entry.add_on", name(section)),
-            EntryFault::LaterDayUsedUp => message!("products.repeat"),
-            EntryFault::NightUsesNextDay => message!("products.midnight"),
-            EntryFault::EmptyPeriod => message!("entry.period"),
-            EntryFault::JoinedDoors { doors } => message!("entry.doors", doors),
+            EntryFault::PassEntersOnce { section, rule } if is_own(rule) => message!("entry.pass_times", name(section)),
+            EntryFault::PassEntersOnce { section, .. } => message!("entry.pass", name(section)),
+            EntryFault::AddOnOpensGates { section, rule } if is_own(rule) => message!("entry.add_on_doors", name(section)),
+            EntryFault::AddOnOpensGates { section, rule: Some(_) } => message!("entry.add_on_covered", name(section)),
+            EntryFault::AddOnOpensGates { section, rule: None } => message!("entry.add_on", name(section)),
+            EntryFault::LaterDayUsedUp { .. } => message!("products.repeat"),
+            EntryFault::NightUsesNextDay { .. } => message!("products.midnight"),
+            EntryFault::EmptyPeriod { .. } => message!("entry.period"),
+            EntryFault::JoinedDoors { doors, .. } => message!("entry.doors", doors),
+        }
+    }
+
+    /// Returns the key and the index of the row that the error points at.
+    pub(super) fn row(&self, policy: &Policy) -> (&'static str, usize) {
+        let inventory = &policy.inventory;
+        match self {
+            EntryFault::PassEntersOnce { section, rule: None } => {
+                ("pass", inventory.passes.iter().position(|it| it.section == *section).unwrap_or(0))
+            }
+            EntryFault::AddOnOpensGates { section, rule: None } => {
+                ("addition", inventory.additions.iter().position(|it| it.section == *section).unwrap_or(0))
+            }
+            EntryFault::PassEntersOnce { rule: Some(rule), .. }
+            | EntryFault::AddOnOpensGates { rule: Some(rule), .. }
+            | EntryFault::LaterDayUsedUp { rule }
+            | EntryFault::NightUsesNextDay { rule }
+            | EntryFault::EmptyPeriod { rule }
+            | EntryFault::JoinedDoors { rule, .. } => ("entry", *rule),
         }
     }
 }
@@ -68,24 +92,29 @@ pub fn entry_faults(policy: &Policy) -> Vec<EntryFault> {
             stated.any(|(rule, has_times)| has_times && rule.sections.contains(&pass.section))
         };
         if of(pass.section).map(|rule| rule.entries_max == 1).reduce(|a, b| a && b) == Some(true) && !is_chosen() {
-            faults.push(EntryFault::PassEntersOnce { section: pass.section });
+            let own = written.iter().position(|rule| rule.sections.contains(&pass.section));
+            let rule = own.or_else(|| written.iter().position(|rule| rule.sections.is_empty()));
+            faults.push(EntryFault::PassEntersOnce { section: pass.section, rule });
         }
     }
     for add_on in &inventory.additions {
-        if of(add_on.section).any(|rule| rule.doors.is_empty()) {
-            faults.push(EntryFault::AddOnOpensGates { section: add_on.section });
+        if let Some(open) = of(add_on.section).find(|rule| rule.doors.is_empty()) {
+            let rule = written.iter().position(|rule| rule == open);
+            faults.push(EntryFault::AddOnOpensGates { section: add_on.section, rule });
         }
     }
-    let mut pairs = rules.iter().flat_map(|first| rules.iter().map(move |second| (first, second)));
-    if rules.iter().any(|rule| (1..=rule.from_ms).contains(&rule.until_ms)) {
-        faults.push(EntryFault::EmptyPeriod);
-    } else if pairs.clone().any(|(earlier, later)| uses_up(earlier, later)) {
-        faults.push(EntryFault::LaterDayUsedUp);
-    } else if pairs.any(|(night, next)| runs_into(night, next, &policy.entry.offsets)) {
-        faults.push(EntryFault::NightUsesNextDay);
+    let offsets = &policy.entry.offsets;
+    if let Some(rule) = rules.iter().position(|rule| (1..=rule.from_ms).contains(&rule.until_ms)) {
+        faults.push(EntryFault::EmptyPeriod { rule });
+    } else if let Some(rule) = rules.iter().position(|later| rules.iter().any(|earlier| uses_up(earlier, later))) {
+        faults.push(EntryFault::LaterDayUsedUp { rule });
+    } else if let Some(rule) = rules.iter().position(|night| rules.iter().any(|next| runs_into(night, next, offsets))) {
+        faults.push(EntryFault::NightUsesNextDay { rule });
     }
-    let joined = rules.iter().flat_map(|rule| &rule.doors).find(|door| door.contains(LIST_SEPARATORS));
-    faults.extend(joined.map(|doors| EntryFault::JoinedDoors { doors: doors.clone() }));
+    faults.extend(rules.iter().enumerate().find_map(|(rule, it)| {
+        let doors = it.doors.iter().find(|door| door.contains(LIST_SEPARATORS))?.clone();
+        Some(EntryFault::JoinedDoors { doors, rule })
+    }));
     faults
 }
 
@@ -123,6 +152,15 @@ mod tests {
             assert!(found.contains(error), "{text}: {found}");
             let stored = parse(&text, PolicyDefaults::default()).unwrap();
             parse(&text, safe().kept_by(&stored, &Default::default())).unwrap();
+        }
+        for (text, position, cause) in [
+            (format!("\n{pass}"), "line 2,", "rule of its own"),
+            (format!("{pass}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Weekend' }}]"), "line 4,", "one entry in all"),
+            (format!("{add_on}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Camping' }}]"), "line 4,", "has no `doors`"),
+            (format!("{add_on}\nentry = [\n{{ times = 1 }},\n{{ sections = 'Camping', doors = 'camp' }}]"), "line 3,", "has no `sections`"),
+        ] {
+            let refusal = parse(&text, safe()).unwrap_err();
+            assert!(refusal.contains(position) && refusal.contains(cause), "{text}: {refusal}");
         }
         for limit in ["times = 1", "in_and_out = true"] {
             let rules = format!("[{{ sections = 'Camping', doors = 'camp' }}, {{ sections = 'Weekend', {limit} }}]");

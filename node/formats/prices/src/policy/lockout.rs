@@ -1,6 +1,10 @@
-//! Finds a change of entry times that would turn away tickets that were already sold.
+//! Finds a change of entry times that would take entry away from tickets that were already sold.
 //!
-//! Entry follows the current policy, so a file with the times of an earlier date would undo a move of the event.
+//! Entry follows the current policy, so a file with the times of an earlier date would undo a move of the event. Each
+//! sold kind of ticket is compared at each door. A policy that takes no time from any of them is always accepted.
+
+use std::collections::BTreeSet;
+use std::sync::Arc;
 
 use onsale_domain::check_in::EntryRule;
 use onsale_domain::policy::Policy;
@@ -9,41 +13,122 @@ const DAY_MS: u64 = 86_400_000;
 /// Entry may close this long before the start, as for a departure, and still be meant for it.
 const CLOSES_EARLY_MS: u64 = 30 * 60_000;
 
-/// Returns whether `new` has the entry times of another date, whereas `old` suits the event.
-pub fn locks_out(old: &Policy, new: &Policy, starts_ms: u64, ends_ms: Option<u64>, now_ms: u64) -> bool {
-    // Time slots have their own dates, and a policy without rules admits at any time.
-    if ends_ms.is_some_and(|it| it <= now_ms) || !new.inventory.slots.is_empty() || new.entry.rules.is_empty() {
-        return false;
+/// A new policy for an event that has sold tickets.
+#[derive(Clone, Copy)]
+pub struct EntryChange<'a> {
+    pub old: &'a Policy,
+    pub new: &'a Policy,
+    /// The policies under which the tickets were sold. Some may be of an earlier date.
+    pub history: &'a [Arc<Policy>],
+    /// A file may have been written before a move, whereas a form starts from the current times.
+    pub is_file: bool,
+    pub starts_ms: u64,
+    pub ends_ms: Option<u64>,
+    pub now_ms: u64,
+}
+
+/// When a rule admits. It lasts from 0 or until `u64::MAX` if it has no such limit.
+#[derive(Clone, Copy, PartialEq, Eq)]
+struct Period {
+    from_ms: u64,
+    until_ms: u64,
+}
+
+impl Period {
+    fn of(rule: &EntryRule) -> Period {
+        Period { from_ms: rule.from_ms, until_ms: if rule.until_ms == 0 { u64::MAX } else { rule.until_ms } }
     }
-    let admits_by = |rule: &EntryRule, at_ms: u64| {
-        rule.from_ms <= at_ms && (rule.until_ms == 0 || rule.until_ms.saturating_add(CLOSES_EARLY_MS) >= starts_ms)
-    };
-    let first_day_ends_ms = starts_ms.saturating_add(DAY_MS);
-    let last_ms = ends_ms.unwrap_or(u64::MAX).max(first_day_ends_ms);
-    let admits_during_event = |policy: &Policy| {
-        let is_add_on = |section: &u16| policy.inventory.additions.iter().any(|it| it.section == *section);
-        let is_admission = |rule: &EntryRule| rule.sections.is_empty() || !rule.sections.iter().all(is_add_on);
-        policy.entry.rules.is_empty() || policy.entry.rules.iter().any(|it| is_admission(it) && admits_by(it, last_ms))
-    };
-    // A shorter shift still overlaps the event. It replaces all times of a rule, whereas an edit keeps one of them.
-    let is_shifted = |rule: &EntryRule| {
-        let is_kept = |it: &EntryRule| {
-            let shares_a_time =
-                (it.from_ms > 0 && it.from_ms == rule.from_ms) || (it.until_ms > 0 && it.until_ms == rule.until_ms);
-            shares_a_time || admits_by(it, starts_ms)
+
+    fn limits(self) -> impl Iterator<Item = u64> {
+        [self.from_ms, self.until_ms].into_iter().filter(|at_ms| (1..u64::MAX).contains(at_ms))
+    }
+
+    /// Returns whether it has limits, none of which the others have.
+    fn is_unlike(self, others: &[Period]) -> bool {
+        let is_shared = |it: &Period| {
+            (self.from_ms > 0 && it.from_ms == self.from_ms)
+                || (self.until_ms < u64::MAX && it.until_ms == self.until_ms)
         };
-        let overlaps = |it: &&EntryRule| {
-            it.sections.is_empty()
-                || rule.sections.is_empty()
-                || it.sections.iter().any(|at| rule.sections.contains(at))
-        };
-        (rule.from_ms > 0 || rule.until_ms > 0)
-            && admits_by(rule, starts_ms)
-            && new.entry.rules.iter().any(|it| overlaps(&it))
-            && !new.entry.rules.iter().filter(overlaps).any(is_kept)
+        self.limits().next().is_some() && !others.iter().any(is_shared)
+    }
+
+    /// Returns whether the others leave out some of its time from `from_ms` on.
+    fn exceeds(self, others: &[Period], from_ms: u64) -> bool {
+        let mut at_ms = self.from_ms.max(from_ms);
+        while let Some(next) = others.iter().find(|it| (it.from_ms..it.until_ms).contains(&at_ms)) {
+            at_ms = next.until_ms;
+        }
+        at_ms < self.until_ms
+    }
+}
+
+/// Returns when a kind of ticket is admitted at the doors whose rules `is_at_door` accepts.
+fn periods(policy: &Policy, (kind, section): (&str, u16), is_at_door: impl Fn(&EntryRule) -> bool) -> Vec<Period> {
+    if policy.entry.rules.is_empty() {
+        return vec![Period::of(&EntryRule::default())];
+    }
+    let applies = |rule: &&EntryRule| {
+        (rule.types.is_empty() || rule.types.iter().any(|it| it.eq_ignore_ascii_case(kind)))
+            && (rule.sections.is_empty() || rule.sections.contains(&section))
+            && is_at_door(rule)
     };
-    (admits_during_event(old) && !admits_during_event(new))
-        || (now_ms < first_day_ends_ms && old.entry.rules.iter().any(is_shifted))
+    policy.entry.rules.iter().filter(applies).map(Period::of).collect()
+}
+
+impl EntryChange<'_> {
+    /// Returns whether the change can matter to any ticket. Time slots have their own dates.
+    pub fn is_relevant(&self) -> bool {
+        self.old.entry.rules != self.new.entry.rules
+            && self.new.inventory.slots.is_empty()
+            && self.ends_ms.is_none_or(|it| it > self.now_ms)
+    }
+
+    /// Returns whether the tickets of a type and a section would be turned away, or lose time to stale rules.
+    pub fn locks_out(&self, class: (&str, u16)) -> bool {
+        let both = |is_at_door: &dyn Fn(&EntryRule) -> bool| [self.old, self.new].map(|it| periods(it, class, is_at_door));
+        // A door may be closed or renamed, as long as another one is open.
+        let loses_at = |[old, new]: [Vec<Period>; 2]| !new.is_empty() && self.is_wrong(&old, &new);
+        let rules = self.old.entry.rules.iter().chain(&self.new.entry.rules);
+        let doors = BTreeSet::from_iter(rules.flat_map(|rule| &rule.doors));
+        let [old, new] = both(&|_| true);
+        self.is_wrong(&old, &new)
+            || loses_at(both(&|rule| rule.doors.is_empty()))
+            || doors.into_iter().any(|door| loses_at(both(&|rule| rule.is_at_gate(door))))
+    }
+
+    fn is_wrong(&self, old: &[Period], new: &[Period]) -> bool {
+        // Times that miss the event are worth nothing, so they can be corrected.
+        let is_lost = |it: &Period| self.is_in_time(it, self.old) && it.exceeds(new, self.now_ms);
+        let lost = Vec::from_iter(old.iter().copied().filter(is_lost));
+        let last_ms = self.ends_ms.unwrap_or(u64::MAX);
+        let is_kept = |it: &Period| self.is_in_time(it, self.new) || self.lasts_until_start(it) && it.from_ms < last_ms;
+        !lost.is_empty() && (!new.iter().any(is_kept) || self.is_file && self.is_stale(old, new, &lost))
+    }
+
+    fn lasts_until_start(&self, period: &Period) -> bool {
+        period.until_ms.saturating_add(CLOSES_EARLY_MS) >= self.starts_ms
+    }
+
+    /// The end of an event follows its rules, so a period that begins days after the start counts only if another one of
+    /// its policy is on the first day.
+    fn is_in_time(&self, period: &Period, policy: &Policy) -> bool {
+        let is_early_enough = |it: &Period| it.from_ms <= self.starts_ms.saturating_add(DAY_MS);
+        let is_first_day = |it: Period| it.from_ms > 0 && is_early_enough(&it) && self.lasts_until_start(&it);
+        self.lasts_until_start(period)
+            && (is_early_enough(period) || policy.entry.rules.iter().map(Period::of).any(is_first_day))
+    }
+
+    fn is_stale(&self, old: &[Period], new: &[Period], lost: &[Period]) -> bool {
+        // A move replaces all times of a rule, and gains time at one end. An edit keeps one time, or only narrows.
+        let replaced = Vec::from_iter(lost.iter().filter(|it| it.is_unlike(new)));
+        let is_shifted = !replaced.is_empty() && new.iter().any(|it| it.is_unlike(old) && it.exceeds(old, 0));
+        let admits_at_start = |it: &Period| it.from_ms <= self.starts_ms && self.lasts_until_start(it);
+        let loses_start = replaced.iter().copied().any(admits_at_start) && !new.iter().any(admits_at_start);
+        let earlier = self.history.iter().filter(|it| ![0, self.starts_ms].contains(&it.starts_at_ms));
+        let mut earlier_times = earlier.flat_map(|it| &it.entry.rules).flat_map(|rule| Period::of(rule).limits());
+        let has = |periods: &[Period], at_ms: u64| periods.iter().flat_map(|it| it.limits()).any(|it| it == at_ms);
+        is_shifted || loses_start || earlier_times.any(|at_ms| has(new, at_ms) && !has(old, at_ms))
+    }
 }
 
 #[cfg(test)]
@@ -52,33 +137,66 @@ mod tests {
 
     const HOUR_MS: u64 = 3_600_000;
 
-    /// Returns a policy with a rule for each section. The times are in hours.
-    fn policy(periods: &[(u64, u64)]) -> Policy {
+    /// A rule's section, its door or none, and its times in hours.
+    type Rule = (u16, &'static str, u64, u64);
+
+    fn policy(rules: &[Rule]) -> Policy {
         let mut policy = Policy::default();
-        for (section, (from, until)) in (0..).zip(periods) {
+        for (section, door, from, until) in rules {
             let (from_ms, until_ms) = (from * HOUR_MS, until * HOUR_MS);
-            policy.entry.rules.push(EntryRule { sections: vec![section], from_ms, until_ms, ..EntryRule::default() });
+            let doors = Vec::from_iter((!door.is_empty()).then(|| door.to_string()));
+            let rule = EntryRule { sections: vec![*section], doors, from_ms, until_ms, ..EntryRule::default() };
+            policy.entry.rules.push(rule);
         }
         policy
     }
 
+    /// Checks the tickets of section 0 for an event from hour 1,000 to 1,030, which was two hours earlier with `earlier`.
+    fn locks_out(earlier: &[Rule], old: &[Rule], new: &[Rule], is_file: bool) -> bool {
+        let history = &[Arc::new(Policy { starts_at_ms: 998 * HOUR_MS, ..policy(earlier) })];
+        let (old, new, ends_ms) = (&policy(old), &policy(new), Some(1_030 * HOUR_MS));
+        let change = EntryChange { old, new, history, is_file, starts_ms: 1_000 * HOUR_MS, ends_ms, now_ms: HOUR_MS };
+        assert!(!EntryChange { now_ms: 1_030 * HOUR_MS, ..change }.is_relevant(), "the event is over");
+        change.is_relevant() && change.locks_out(("adult", 0))
+    }
+
+    const EVENING: Rule = (0, "", 999, 1_004);
+
     #[test]
-    fn times_of_another_date_lock_out_but_edits_do_not() {
-        let check = |old: &[(u64, u64)], new: &[(u64, u64)], now: u64| {
-            locks_out(&policy(old), &policy(new), 1_000 * HOUR_MS, Some(1_030 * HOUR_MS), now * HOUR_MS)
-        };
-        let evening = [(999, 1_003)];
-        for stale in [(1_167, 1_171), (975, 979), (1_001, 1_005)] {
-            assert!(check(&evening, &[stale], 900), "{stale:?}");
-            assert!(!check(&evening, &[stale], 1_030), "the event is over");
-            assert!(!check(&[stale], &evening, 900), "a correction");
+    fn times_of_another_date_lock_out_at_any_door() {
+        for (from, until) in [(1_167, 1_172), (975, 980), (1_001, 1_006), (997, 1_002), (1_000, 1_005)] {
+            for door in ["", "renamed"] {
+                assert!(locks_out(&[], &[EVENING], &[(0, door, from, until)], true), "{from}");
+            }
+            for other in [(0, "vip", 0, 0), (0, "vip", 999, 1_004), (1, "", 999, 1_004)] {
+                assert!(locks_out(&[], &[EVENING], &[(0, "", from, until), other], true), "{from} {other:?}");
+            }
         }
-        for edited in [(998, 1_004), (1_001, 1_003), (998, 1_000), (0, 0)] {
-            assert!(!check(&evening, &[edited], 900), "{edited:?}");
+        let days = |first| [(0, "", first, first + 4), (0, "", first + 24, first + 28)];
+        assert!(locks_out(&[], &days(999), &days(975), true));
+        assert!(locks_out(&[], &[], &[(0, "", 975, 980)], false));
+        assert!(locks_out(&[], &[EVENING], &[(1, "", 999, 1_004)], false), "no rule is left");
+    }
+
+    #[test]
+    fn single_time_is_stale_if_the_event_had_it_before_a_move() {
+        let (stale, current) = ([(0, "", 0, 1_002)], [(0, "", 0, 1_004)]);
+        assert!(locks_out(&stale, &current, &stale, true));
+        assert!(!locks_out(&stale, &current, &stale, false));
+        assert!(!locks_out(&stale, &current, &[(0, "", 0, 1_003)], true));
+    }
+
+    #[test]
+    fn edits_and_corrections_do_not_lock_out() {
+        for (from, until) in [(998, 1_005), (1_001, 1_004), (999, 1_000), (1_000, 1_002), (0, 0)] {
+            assert!(!locks_out(&[], &[EVENING], &[(0, "", from, until)], true), "{from}");
         }
-        let festival = [(999, 1_003), (1_023, 1_027)];
-        assert!(check(&festival, &[(975, 979), (999, 1_003)], 900));
-        assert!(!check(&[], &festival, 900));
-        assert!(check(&[], &[(975, 979)], 900));
+        assert!(!locks_out(&[], &[EVENING], &[(0, "", 997, 1_002)], false), "a form");
+        assert!(!locks_out(&[], &[(0, "main", 999, 1_004)], &[(0, "east", 999, 1_004)], true));
+        assert!(!locks_out(&[], &[EVENING, (1, "", 999, 1_004)], &[EVENING, (1, "", 975, 980)], true), "unsold");
+        for missed in [(0, "", 975, 980), (0, "", 1_167, 1_172)] {
+            assert!(!locks_out(&[], &[missed], &[EVENING], true), "a correction");
+        }
+        assert!(!locks_out(&[], &[], &[(1, "", 999, 1_004), (0, "", 1_047, 1_052)], true), "a third day");
     }
 }

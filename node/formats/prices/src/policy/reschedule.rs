@@ -6,7 +6,7 @@ use onsale_domain::check_in::EntryRule;
 use onsale_domain::policy::Policy;
 use toml::de::DeTable;
 
-use super::entry::misses_its_weekdays;
+use super::entry::{CONFIRMED_START, misses_its_weekdays};
 use crate::TimeParser;
 use crate::fields::{Fields, Reader};
 
@@ -38,6 +38,19 @@ fn entry_times(source: &str, parse_time: TimeParser) -> Vec<EntryTime> {
     times
 }
 
+fn find_confirmed_start(source: &str, parse_time: TimeParser) -> Option<EntryTime> {
+    let table = DeTable::parse(source).ok()?;
+    let value = Fields::root(&table).get(CONFIRMED_START)?;
+    let at_ms = Reader::new(source, parse_time).timestamp(value)?;
+    Some(EntryTime { is_end: false, at_ms: at_ms as i64, span: value.span() })
+}
+
+/// Returns the start for which a policy says that its entry times are meant. Unlike a flag, this choice does not outlast
+/// a move of the event in a file that nobody updates.
+pub fn confirmed_start(source: &str, parse_time: TimeParser) -> Option<u64> {
+    find_confirmed_start(source, parse_time).map(|time| time.at_ms as u64)
+}
+
 /// Returns whether entry begins at most `late_ms` after a start, and no rule has ended by that start.
 fn times_suit_start(times: &[EntryTime], starts_ms: i64, late_ms: i64) -> bool {
     let starts = times.iter().filter(|time| !time.is_end);
@@ -50,10 +63,14 @@ pub fn suits_start(source: &str, parse_time: TimeParser, starts_ms: i64) -> bool
     times_suit_start(&entry_times(source, parse_time), starts_ms, DAY_MS)
 }
 
-/// Replaces each `from` and `until` of the entry rules with an RFC 3339 timestamp, and keeps all other text.
+/// Replaces each `from` and `until` of the entry rules, and the start for which they are meant, with an RFC 3339
+/// timestamp. All other text is kept.
 pub fn shift(source: &str, parse_time: TimeParser, shifted: impl Fn(i64) -> String) -> String {
     let mut text = source.to_owned();
-    for time in entry_times(source, parse_time).into_iter().rev() {
+    let mut times = entry_times(source, parse_time);
+    times.extend(find_confirmed_start(source, parse_time));
+    times.sort_by_key(|time| time.span.start);
+    for time in times.into_iter().rev() {
         text.replace_range(time.span, &shifted(time.at_ms));
     }
     text

@@ -1,5 +1,6 @@
 //! Reads and sets an event's policy, and cancels events.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_actors::SaleHandle;
@@ -8,6 +9,7 @@ use onsale_api::operation::{Answer, Operator};
 use onsale_api::problem::Problem;
 use onsale_api::{policy_file, price_list, responses, stored_policy, timestamp};
 use onsale_cluster::map::SaleEntry;
+use onsale_domain::Sale;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::Service;
 use onsale_domain::ids::{IdempotencyKey, PartnerId};
@@ -15,7 +17,7 @@ use onsale_domain::options::EventOptions;
 use onsale_domain::policy::Policy;
 use onsale_domain::price::List;
 use onsale_post::DestinationConfig;
-use onsale_prices::policy::PolicyContext;
+use onsale_prices::policy::{EntryChange, PolicyContext};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::Message;
 
@@ -34,6 +36,19 @@ fn check_scopes(configured: &[DestinationConfig], before: &[String], after: &[St
         ))),
         None => Ok(()),
     }
+}
+
+/// Returns a section whose sold tickets a new policy locks out, and the event's start.
+fn locked_out_section(sale: &Sale, new: &Policy, is_file: bool, now_ms: u64) -> Option<(u16, u64)> {
+    let (starts_ms, ends_ms) = (sale.event_starts_ms()?, sale.event_ends_ms());
+    let history = &Vec::from_iter(sale.after_sale_header().policies.iter().map(|(_, policy)| Arc::clone(policy)));
+    let change = EntryChange { old: sale.policy(), new, history, is_file, starts_ms, ends_ms, now_ms };
+    if !change.is_relevant() {
+        return None;
+    }
+    let tickets = sale.orders().flat_map(|order| sale.tickets(order.id).unwrap_or_default());
+    let classes = BTreeSet::from_iter(tickets.map(|ticket| (sale.ticket_class(&ticket).kind, ticket.place.section)));
+    classes.into_iter().find(|class| change.locks_out(*class)).map(|(_, section)| (section, starts_ms))
 }
 
 impl Admin {
@@ -58,7 +73,7 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let text = price_list::policy_text(file)?;
         let lists = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
-        let has_refunds = |sale: &onsale_domain::Sale, _: u64| {
+        let has_refunds = |sale: &Sale, _: u64| {
             sale.policy().returns.as_ref().is_none_or(|it| !it.refund_tiers.is_empty())
         };
         if lists("exchange") && !lists("refund_tiers") && self.query(event_id, has_refunds).await? {
@@ -69,7 +84,7 @@ impl Admin {
         self.leading_replica(event_id)?;
         let _guard = self.event_locks.lock(event_id).await;
         let source = self.complete_policy(event_id, text, resets).await?;
-        self.put_policy(caller, event_id, key, source).await
+        self.write_policy(caller, event_id, key, source, true).await
     }
 
     /// Adds the terms of invited partners to a file that leaves them out. Refuses an empty file that would remove a
@@ -98,16 +113,27 @@ impl Admin {
         let source = price_list::policy_text(file)?;
         self.leading_replica(event_id)?;
         let _guard = self.event_locks.lock(event_id).await;
-        self.put_policy(caller, event_id, key, source).await
+        self.write_policy(caller, event_id, key, source, true).await
     }
 
-    /// Sets a policy. The caller holds the event's lock.
+    /// Sets an edit of the current policy. The caller holds the event's lock.
     pub(crate) async fn put_policy(
         &self,
         caller: &Operator,
         event_id: u64,
         key: IdempotencyKey,
         source: String,
+    ) -> Answer<responses::Applied> {
+        self.write_policy(caller, event_id, key, source, false).await
+    }
+
+    async fn write_policy(
+        &self,
+        caller: &Operator,
+        event_id: u64,
+        key: IdempotencyKey,
+        source: String,
+        is_file: bool,
     ) -> Answer<responses::Applied> {
         reject_redacted(&source)?;
         self.flush_schedule(event_id).await?;
@@ -118,10 +144,11 @@ impl Admin {
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
         let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
         let (policy, options, warnings) = compiled.await?;
-        self.check_sold_tickets(&replica, Arc::clone(&policy)).await?;
+        let lost_entry = self.check_sold_tickets(&replica, &venue.map, Arc::clone(&policy), is_file).await?;
         let organiser = self.event_entry(event_id)?.organiser;
         let before = self.read(&replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
-        let choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
+        let mut choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
+        choices.extend(lost_entry);
         let command = Service::SetPolicyWithOptions { policy, options: Arc::new(options) };
         let set = Box::pin(self.run_service(event_id, key, command));
         let mut applied = self.choose_unsafely(&organiser, &choices, set).await?;
@@ -137,18 +164,26 @@ impl Admin {
         Ok(self.with_file_warnings(applied).await)
     }
 
-    /// Refuses entry times that belong to another date, because they also apply to the tickets that were sold.
-    async fn check_sold_tickets(&self, replica: &SaleHandle, policy: Arc<Policy>) -> Answer<()> {
-        let locks_out = self.read(replica, move |sale, now_ms| {
-            let starts_ms = sale.event_starts_ms().filter(|_| sale.orders_placed() > 0);
-            starts_ms.is_some_and(|starts_ms| {
-                onsale_prices::policy::locks_out(sale.policy(), &policy, starts_ms, sale.event_ends_ms(), now_ms)
-            })
-        });
-        if locks_out.await? {
-            return Err(Problem::bad_request(onsale_units::message!("terms.locked_out").prefixed("entry")).into());
+    /// Refuses entry times that belong to another date, because they also apply to the tickets that were sold. Returns
+    /// the unsafe choice if the policy says that they are meant.
+    pub(crate) async fn check_sold_tickets(
+        &self,
+        replica: &SaleHandle,
+        map: &SeatMap,
+        policy: Arc<Policy>,
+        is_file: bool,
+    ) -> Answer<Option<&'static str>> {
+        let new = Arc::clone(&policy);
+        let found = self.read(replica, move |sale, now_ms| locked_out_section(sale, &new, is_file, now_ms));
+        let Some((section, starts_ms)) = found.await? else {
+            return Ok(None);
+        };
+        if onsale_prices::policy::confirmed_start(&policy.source, timestamp::parse) == Some(starts_ms) {
+            return Ok(Some("sold tickets lose entry time"));
         }
-        Ok(())
+        let section = map.sections.get(usize::from(section)).map_or("", |it| it.name.as_str());
+        let start = timestamp::format(starts_ms as i64);
+        Err(Problem::bad_request(onsale_units::message!("terms.locked_out", section, start).prefixed("entry")).into())
     }
 
     /// Compiles and checks a policy for a plan and a price list. Also returns its warnings.

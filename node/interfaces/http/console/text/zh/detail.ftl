@@ -110,9 +110,12 @@ console-detail-duration-hours = { $count } 小时
 console-detail-duration-minutes = { $count } 分钟
 console-detail-duration-seconds = { $count } 秒
 console-detail-entry-add_on = 附加项目“{ $name }”将能通过主入口。请为它单独添加带 `doors` 的入场规则，并在其他规则中列出其余区域
+console-detail-entry-add_on_covered = 此规则没有 `sections`，因此附加项目“{ $name }”将能通过主入口。请在此列出其余区域，并为附加项目添加带 `doors` 的规则
+console-detail-entry-add_on_doors = 此规则没有 `doors`，因此附加项目“{ $name }”将能通过主入口。请列出它可以通过的入口
 console-detail-entry-copy = 入场规则会拒绝有效门票，或让附加项目通过主入口。请先更正（见“不安全的设置”），再复制活动
 console-detail-entry-doors = “{ $doors }”会被当作一个入口，任何闸口都无法匹配。请写成列表，例如 ["north", "south"]
 console-detail-entry-pass = 通票“{ $name }”第二天将无法入场。请为它单独添加入场规则，例如使用 `times_a_day = 1`
+console-detail-entry-pass_times = 此规则总共只允许入场一次，因此通票“{ $name }”第二天将无法入场。请添加 `times_a_day = 1`；如果只允许入场一次，请写明 `times = 1`
 console-detail-entry-period = 有一条入场规则的结束时间早于开始时间，无人可以入场。请更正其 `from` 或 `until`
 console-detail-event-past = { $name } 已过去，请检查年份。如需录入过去的活动，请先创建不带日期的活动，再设置日期。
 console-detail-event-unpriced = 活动还没有价格，商店无法售票。请先设置价格。
@@ -588,7 +591,7 @@ console-detail-terms-skip-slot = 开场时间不在适用时段内
 console-detail-terms-skip-time = 不在有效期内
 console-detail-terms-skip-total = 未达到最低订单金额
 console-detail-terms-skip-types = 所需票种的数量不足
-console-detail-terms-locked_out = 这些时间与活动日期不符，已售门票将无法入场。请修改 `from` 和 `until`，或先更改活动的开始时间，入场规则会随之调整
+console-detail-terms-locked_out = 这些时间与活动日期不符，“{ $section }”的已售门票将无法入场。请修改 `from` 和 `until`，或先更改活动的开始时间，入场规则会随之调整。如确需使用这些规则，请在规则文件开头写上 `entry_times_for = { $start }`
 console-detail-terms-empty_policy = 规则文件为空，会删除该活动的入场、退票和付款规则。如需恢复默认规则，请使用 `onsale ctl policy set --reset` 或 `?reset=true`
 console-detail-terms-off_step = 最低票价和各项优惠的金额必须是最小金额单位的整数倍。请将其取整，或改用更小的单位
 console-detail-terms-unpriced_sale = 该活动尚未设置票价，请先设置。如果由合作方自行定价，请使用 `onsale ctl events open --without-prices`，或添加 `?without_prices=true`

@@ -35,6 +35,7 @@ impl Admin {
         let (stored, stored_policy) = (prices.clone(), Arc::clone(&policy));
         let start_ms = self.event_entry(event_id)?.starts_at_ms;
         let kept_codes = self.kept_codes(event_id).await?;
+        let has_file = revision.policy.is_some();
         let compile = move || {
             let renames = Renames::new(&before, &map, &revision.hints.renames);
             let policy = admit_new_sections(&stored_policy.source, &before, &map);
@@ -57,6 +58,9 @@ impl Admin {
         if is_edited || !(keeps_sections || source.is_empty()) {
             let list = list.as_ref().or(prices.as_ref()).map(|it| &it.list);
             let (policy, options, _) = self.compile_policy(caller, replica, &map, list, source).await?;
+            if has_file {
+                self.check_sold_tickets(replica, &map, Arc::clone(&policy), true).await?;
+            }
             report.changed |= is_edited;
             command.policy = Some(NewPolicy { replaces: fingerprint, policy, options: Arc::new(options) });
         }
