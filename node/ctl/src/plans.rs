@@ -9,27 +9,31 @@ use super::{Output, files, tables};
 use onsale_plan::{self, Options, StageChoice};
 
 pub fn run(verb: Plan) -> anyhow::Result<Output> {
+    let strict = Options { requires_wheelchair_choice: true, ..Options::default() };
     match verb {
-        Plan::Check { file, dedupe, stage } => check(&file, dedupe, stage.as_deref()),
-        Plan::Convert { file, dedupe, pretix } => convert(&file, dedupe, pretix),
+        Plan::Check { file, dedupe, stage, wheelchair_marks } => {
+            let stage = stage.as_deref().map(StageChoice::from);
+            check(&file, &Options { dedupe, stage, wheelchair_marks, ..strict })
+        }
+        Plan::Convert { file, dedupe, pretix, wheelchair_marks } => {
+            convert(&file, &Options { dedupe, wheelchair_marks, ..strict }, pretix)
+        }
     }
 }
 
-fn convert(file: &Path, dedupe: bool, is_for_pretix: bool) -> anyhow::Result<Output> {
-    let options = Options { dedupe, ..Options::default() };
+fn convert(file: &Path, options: &Options, is_for_pretix: bool) -> anyhow::Result<Output> {
     let parsed =
-        onsale_plan::normalise(&read(file)?, &options).map_err(|error| anyhow!("{}: {error}", file.display()))?;
+        onsale_plan::normalise(&read(file)?, options).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     crate::terminal::warn(&parsed.report.warnings);
     let plan = if is_for_pretix { parsed.plan.for_pretix() } else { parsed.plan };
     let json = serde_json::to_string(&plan)?;
     Output::new(&plan, onsale_units::text::safe_json(&json).to_string())
 }
 
-fn check(file: &Path, dedupe: bool, stage: Option<&str>) -> anyhow::Result<Output> {
+fn check(file: &Path, options: &Options) -> anyhow::Result<Output> {
     let name = file.display();
     let bytes = read(file)?;
-    let options = Options { dedupe, stage: stage.map(StageChoice::from), ..Options::default() };
-    let imported = onsale_plan::read(&bytes, &options).map_err(|error| anyhow!("{name}: {error}"))?;
+    let imported = onsale_plan::read(&bytes, options).map_err(|error| anyhow!("{name}: {error}"))?;
     Output::new(&imported.report, tables::plan(&imported.report))
 }
 

@@ -16,6 +16,9 @@ pub enum Plan {
         /// Focal point for best-available seats: a name in the plan, or X,Y.
         #[arg(long, value_name = "NAME|X,Y")]
         stage: Option<String>,
+        /// What the seats are that have another tool's mark of a wheelchair place.
+        #[arg(long, value_name = "wheelchair|ordinary")]
+        wheelchair_marks: Option<onsale_plan::WheelchairMarks>,
     },
     /// Print a sketch or a seat list as a seating plan in JSON.
     Convert {
@@ -27,5 +30,8 @@ pub enum Plan {
         /// Leave out the fields that only Onsale reads.
         #[arg(long)]
         pretix: bool,
+        /// What the seats are that have another tool's mark of a wheelchair place.
+        #[arg(long, value_name = "wheelchair|ordinary")]
+        wheelchair_marks: Option<onsale_plan::WheelchairMarks>,
     },
 }

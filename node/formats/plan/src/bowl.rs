@@ -68,6 +68,7 @@ pub fn bowl(seats: u32) -> Plan {
         categories: categories(&zones),
         zones,
         size: Size { width: centre.x * 2.0, height: centre.y * 2.0 },
+        wheelchair_marks: None,
     }
 }
 

@@ -21,12 +21,34 @@ const NOT_FOR_SALE: [&str; 2] = [BLOCKED, "not available"];
 
 pub(super) const WHEELCHAIR_ADVICE: &str = "Give such seats a category like \"Stalls [wheelchair]\"";
 
+/// Returns whether a text speaks of wheelchair access, and if so, whether it affirms it.
+fn wheelchair_access(text: &str) -> Option<bool> {
+    const WORDS: &str = "wheelchair wheel-chair wheel_chair accessib handicap disabilit rollstuhl barrierefrei rolstoel \
+         rullstol roulant pmr ruedas cadeirante rotelle 轮椅 輪椅 車椅子 車いす 휠체어 ♿";
+    const NEGATIONS: &str = "no not non without nicht kein keine niet geen ej inte pas sans sin não senza";
+    let text = text.to_lowercase().replace("wheel chair", "wheelchair");
+    let at = WORDS.split_whitespace().filter_map(|word| text.find(word)).min();
+    let before = &text[..at.or((text == "ada" || text == "wheel").then_some(0))?];
+    let is_negation = |word: &str| NEGATIONS.split(' ').any(|it| it == word);
+    let is_denied = before.split(|c: char| !c.is_alphabetic()).any(is_negation)
+        || ["not", "non", "in", "un", "非"].iter().any(|prefix| before.ends_with(prefix))
+        || ["不可", "不能", "不适", "不適"].iter().any(|word| text.contains(word));
+    Some(!is_denied)
+}
+
 /// Returns whether a text may be another tool's way to mark a wheelchair place.
 pub(super) fn mentions_wheelchair(text: &str) -> bool {
-    const WORDS: &str = "wheel accessib handicap disabilit rollstuhl barrierefrei rolstoel rullstol roulant pmr \
-         ruedas cadeirante rotelle 轮椅 輪椅 車椅子 車いす 휠체어 ♿";
-    let text = text.to_lowercase();
-    text == "ada" || WORDS.split(' ').any(|word| text.contains(word))
+    wheelchair_access(text) == Some(true)
+}
+
+/// Returns whether a text says something like "not wheelchair accessible".
+pub(super) fn denies_wheelchair(text: &str) -> bool {
+    wheelchair_access(text) == Some(false)
+}
+
+pub(super) fn mentions_companion(text: &str) -> bool {
+    let text = onsale_units::text::fold(text);
+    ["companion", "carer", "begleit", "陪同"].iter().any(|word| text.contains(word))
 }
 
 /// Parses the trailing brackets of a name. If they contain an unknown word, they remain part of the name.

@@ -17,12 +17,14 @@ pub(super) fn export(seat_map: &v1::SeatMap) -> Plan {
     let areas: Vec<Area> = shapes.map(shape_area).collect();
     let drawing = (!areas.is_empty()).then(|| Zone { name: "Drawing".into(), areas, ..Zone::default() });
     let zones = zones.chain(drawing).collect();
-    Plan {
+    let plan = Plan {
         name: seat_map.name.clone(),
         categories: names.declared,
         zones,
         size: Size { width: seat_map.width, height: seat_map.height },
-    }
+        wheelchair_marks: None,
+    };
+    Plan { wheelchair_marks: crate::wheelchairs::settled(&plan), ..plan }
 }
 
 /// A plan encodes seat attributes, such as wheelchair access, in the category's name. This builds those names, and

@@ -16,8 +16,8 @@
 //!   area whose text or zone name best matches a word for stage, pitch or screen in about twenty languages. The
 //!   fallback is the middle of the plan. The report states which was used.
 //!
-//! Two fields extend the format for cases where inference would be wrong: a seat's `aisle_after` and an area's `stage`.
-//! `Plan::for_pretix` removes them. `to_plan_json` converts sketches and seat lists to plans.
+//! Three fields extend the format for cases where inference would be wrong: a seat's `aisle_after`, an area's `stage`
+//! and the plan's `wheelchair_marks`. `Plan::for_pretix` removes them. `to_plan_json` converts sketches and seat lists to plans.
 //!
 //! **A seat's ID** is its `uuid`, or else its `seat_guid`. Duplicates of either are rejected, even if the uuids are
 //! unique, because people and other systems look seats up by guid. With `dedupe`, a seat uses the first of the two that
@@ -45,6 +45,7 @@ mod sketch;
 pub mod slots;
 mod stage;
 mod theatre;
+mod wheelchairs;
 
 use std::collections::BTreeMap;
 
@@ -61,6 +62,7 @@ pub use report::{Duplicate, Renamed, Report};
 pub use sketch::{non_empty, to_plan_json};
 pub use stage::{Stage, StageChoice};
 pub use theatre::theatre;
+pub use wheelchairs::WheelchairMarks;
 
 /// The size limit of a plan file.
 pub const BYTES_MAX: usize = 64 << 20;
@@ -84,6 +86,9 @@ pub struct Options {
     pub seats_max: u32,
     /// Whether to reject a standing area that names no category, if the plan has several.
     pub requires_category: bool,
+    /// Whether to reject other tools' marks of wheelchair places, unless the plan or the next option says what they are.
+    pub requires_wheelchair_choice: bool,
+    pub wheelchair_marks: Option<WheelchairMarks>,
 }
 
 impl Default for Options {
@@ -94,6 +99,8 @@ impl Default for Options {
             section_focals: BTreeMap::new(),
             seats_max: 200_000,
             requires_category: false,
+            requires_wheelchair_choice: false,
+            wheelchair_marks: None,
         }
     }
 }
@@ -110,7 +117,8 @@ pub struct Imported {
 
 /// Imports a plan from JSON.
 pub fn read(bytes: &[u8], options: &Options) -> Result<Imported, PlanError> {
-    let (plan, warnings) = parse::parse(bytes, options.seats_max)?;
+    let (mut plan, mut warnings) = parse::parse(bytes, options.seats_max)?;
+    wheelchairs::resolve(&mut plan, &mut warnings, options)?;
     convert::convert(&plan, warnings, options)
 }
 

@@ -12,6 +12,8 @@ pub struct Plan {
     pub categories: Vec<Category>,
     pub zones: Vec<Zone>,
     pub size: Size,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub wheelchair_marks: Option<crate::WheelchairMarks>,
 }
 
 #[derive(Clone, Debug, Default, PartialEq, Serialize)]

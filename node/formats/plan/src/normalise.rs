@@ -8,7 +8,7 @@ use onsale_proto::channel::v1::SeatMap;
 use crate::convention::{self, SeatFlags};
 use crate::model::{Category, Plan, Point, Seat};
 use crate::report::Report;
-use crate::{Imported, Options, PlanError, adjacency, convert, export, identity, parse, stage};
+use crate::{Imported, Options, PlanError, adjacency, convert, export, identity, parse, stage, wheelchairs};
 
 /// A plan whose seats are in order and have unique IDs, and whose aisles, stage and categories are explicit.
 #[derive(Debug, Default)]
@@ -20,7 +20,8 @@ pub struct Normalised {
 
 /// Reads a plan like `read`, but also accepts one that has no places yet.
 pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanError> {
-    let (mut plan, warnings) = parse::parse(bytes, options.seats_max)?;
+    let (mut plan, mut warnings) = parse::parse(bytes, options.seats_max)?;
+    wheelchairs::resolve(&mut plan, &mut warnings, options)?;
     let Imported { seat_map, blocked, report, .. } = match convert::convert(&plan, warnings, options) {
         Err(PlanError::Empty) => {
             return Ok(Normalised { plan, ..Normalised::default() });
@@ -76,6 +77,7 @@ pub fn normalise(bytes: &[u8], options: &Options) -> Result<Normalised, PlanErro
     plan.categories =
         all.map(|(name, category)| Category { name: name.into(), color: category.color.clone() }).collect();
     mark_stage(&mut plan, &report.stage);
+    plan.wheelchair_marks = wheelchairs::settled(&plan);
     Ok(Normalised { plan, seat_map, report })
 }
 
@@ -107,6 +109,7 @@ impl Plan {
                 (seat.aisle_after, seat.radius) = (None, seat.radius.or(radius));
             }
         }
+        self.wheelchair_marks = None;
         (self.size.width, self.size.height) = (self.size.width.ceil(), self.size.height.ceil());
         self
     }

@@ -1,11 +1,12 @@
 //! The summary of an import, for people to read. Its lists are truncated, and come with counts.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 use std::fmt;
 
 use serde::Serialize;
 
 use super::stage::Stage;
+use super::wheelchairs::Marked;
 
 /// The most seats that a list names. Nobody would fix more by hand, and a badly broken file must not flood the output.
 pub(super) const LISTED_MAX: usize = 1_000;
@@ -89,9 +90,15 @@ pub(super) enum Topic {
 pub(super) struct Warnings {
     topics: BTreeMap<Topic, (String, u32)>,
     pub left_out: u32,
+    /// The objects whose unknown fields mark wheelchair places.
+    pub marked: BTreeSet<Marked>,
 }
 
 impl Warnings {
+    pub fn drop_wheelchair_topics(&mut self) {
+        self.topics.retain(|topic, _| !matches!(topic, Topic::Wheelchair(_)));
+    }
+
     /// Counts a warning. Only the first one of each topic is formatted.
     pub fn add(&mut self, topic: Topic, warning: impl FnOnce() -> String) {
         self.topics.entry(topic).or_insert_with(|| (warning(), 0)).1 += 1;

@@ -40,7 +40,13 @@ pub fn theatre() -> Plan {
         zone("Box right", "R", boxes("R", 290.0)),
         zone("Balcony", "B", balcony),
     ];
-    Plan { name: "Theatre".into(), categories: categories(), zones, size: Size { width: 320.0, height: 350.0 } }
+    Plan {
+        name: "Theatre".into(),
+        categories: categories(),
+        zones,
+        size: Size { width: 320.0, height: 350.0 },
+        wheelchair_marks: None,
+    }
 }
 
 fn categories() -> Vec<Category> {

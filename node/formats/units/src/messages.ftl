@@ -388,6 +388,7 @@ console-detail-plan-id = this ID is also in line { $line }: each seat needs its 
 console-detail-plan-ids = { $count } seats shared their IDs, and were given unique ones
 # $kind is quoted.
 console-detail-plan-kind = { $kind } is not a kind of seat: use wheelchair, companion, restricted view or blocked
+console-detail-plan-wheelchair_marks = this seat seems to be marked as a wheelchair place, but would be sold as an ordinary one (seats like it: { $count }). Say which they are: put "wheelchair_marks": "wheelchair" or "ordinary" in the plan, or run `onsale ctl plan convert --wheelchair-marks`. In the hall editor, make them wheelchair places, or rename their category
 console-detail-plan-large = a hall can take 3 MiB when compressed, and its drawing 16 MiB before that. Use a smaller background picture
 console-detail-plan-limit = a seat list can have at most { $sections } sections and { $seats } seats
 console-detail-plan-positions = give x and y for all seats or for none

@@ -59,6 +59,8 @@ struct ConvertQuery {
     /// The plan's name, if the file has none.
     #[serde(default)]
     name: String,
+    /// `wheelchair` or `ordinary`: what the seats are that have another tool's mark of a wheelchair place.
+    wheelchair_marks: Option<String>,
 }
 
 fn hall_id(call: &Call) -> Result<String, Problem> {
@@ -107,6 +109,6 @@ async fn read<T: Serialize + Send + 'static>(
 }
 
 async fn convert(call: Call) -> Response {
-    let (ConvertQuery { name }, file, caller) = (call.query()?, call.body.clone(), call.caller()?);
-    call.reply(move |admin| async move { admin.convert_plan(file, name, &caller).await }).await
+    let (ConvertQuery { name, wheelchair_marks }, file, caller) = (call.query()?, call.body.clone(), call.caller()?);
+    call.reply(move |admin| async move { admin.convert_plan(file, name, wheelchair_marks, &caller).await }).await
 }

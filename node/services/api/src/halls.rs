@@ -95,7 +95,8 @@ impl SaveHall {
         if document.len() > DOCUMENT_BYTES_MAX {
             return Err(too_large());
         }
-        let result = onsale_plan::normalise(self.plan.get().as_bytes(), &Options::default());
+        let options = Options { requires_wheelchair_choice: true, ..Options::default() };
+        let result = onsale_plan::normalise(self.plan.get().as_bytes(), &options);
         let Normalised { mut plan, seat_map, report } = result.map_err(invalid)?;
         plan.name = self.name.trim().into();
         let json = plan.to_json();
@@ -154,9 +155,13 @@ pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
 
 impl ConvertedPlan {
     /// Reads a pretix plan, a sketch or a seat list. `name` is used if the file has none.
-    pub fn of(file: Vec<u8>, name: String) -> Result<ConvertedPlan, Problem> {
+    pub fn of(file: Vec<u8>, name: String, wheelchair_marks: Option<&str>) -> Result<ConvertedPlan, Problem> {
         requests::validate_text("name", &name, false)?;
-        let options = Options { dedupe: true, ..Options::default() };
+        let wheelchair_marks = wheelchair_marks.map(str::parse).transpose();
+        let wheelchair_marks =
+            wheelchair_marks.map_err(|why| Problem::bad_request(format!("wheelchair_marks: {why}")))?;
+        let options =
+            Options { dedupe: true, requires_wheelchair_choice: true, wheelchair_marks, ..Options::default() };
         let result = onsale_plan::to_plan_json(file).and_then(|json| onsale_plan::normalise(&json, &options));
         let Normalised { mut plan, report, .. } = result.map_err(invalid)?;
         if plan.name.trim().is_empty() {

@@ -58,14 +58,6 @@ impl<'p> Categories<'p> {
             categories.add(&category.name, &category.color);
         }
         categories.add_undeclared(plan, warnings)?;
-        for (name, class) in &categories.classes {
-            if class.attributes == Attributes::default() && convention::mentions_wheelchair(name) {
-                warnings.add(Topic::Wheelchair((*name).into()), || {
-                    let advice = convention::WHEELCHAIR_ADVICE;
-                    format!("the category {name:?} is sold as ordinary seats, not as wheelchair places. {advice}")
-                });
-            }
-        }
         Ok(categories)
     }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use super::super::error::PlanError;
 use super::super::report::{Topic, Warnings};
+use super::super::wheelchairs::Marked;
 
 /// A segment of a JSON path.
 #[derive(Clone, Copy, Debug)]
@@ -105,6 +106,19 @@ impl Context {
     pub fn warn(&self, topic: Topic, message: impl FnOnce() -> String) {
         let mut warnings = self.warnings.borrow_mut();
         warnings.add(topic, || format!("{}: {}", self.path(), message()));
+    }
+
+    /// Notes that the current object has a field that marks wheelchair places, if the object has seats.
+    pub fn mark_wheelchair(&self) {
+        use PathSegment::{Field, Index};
+        let marked = match self.steps.borrow()[..] {
+            [Field("categories"), Index(category)] => Marked::Category(category),
+            [Field("zones"), Index(zone)] => Marked::Zone(zone),
+            [_, Index(zone), Field("rows"), Index(row)] => Marked::Row(zone, row),
+            [_, Index(zone), _, Index(row), Field("seats"), Index(seat)] => Marked::Seat(zone, row, seat),
+            _ => return,
+        };
+        self.warnings.borrow_mut().marked.insert(marked);
     }
 
     pub(crate) fn take_error(&self) -> Option<PlanError> {

@@ -78,6 +78,7 @@ fields!(Plan, "a seating plan", |plan, map, cx| {
     Required "categories" => plan.categories = list(map, cx, ElementKind::Categories)?,
     Required "zones" => plan.zones = zones(map, cx)?,
     Optional "size" => plan.size = object(map, cx)?,
+    Optional "wheelchair_marks" => plan.wheelchair_marks = Some(text(map)?.parse().map_err(A::Error::custom)?),
 });
 
 fields!(Category, "a category", |category, map, cx| {

@@ -7,7 +7,7 @@ use std::marker::PhantomData;
 use serde::de::{DeserializeSeed, Deserializer, Error as _, MapAccess, SeqAccess, Visitor};
 
 use super::context::{Context, ElementKind, PathSegment};
-use crate::convention::{WHEELCHAIR_ADVICE, mentions_wheelchair};
+use crate::convention::{WHEELCHAIR_ADVICE, denies_wheelchair, mentions_wheelchair};
 use crate::report::Topic;
 
 /// The length limit of any name, number or ID, as elsewhere in the API. It keeps a plan of 200,000 seats small enough
@@ -63,8 +63,10 @@ impl<'de, T: Object> Visitor<'de> for ObjectSeed<'_, T> {
                 Key::Known(index) => index,
                 Key::Unknown(name) => {
                     let ignored = || format!("unknown field {name:?} is ignored");
-                    // Skip the value. If it or its name mentions wheelchairs, explain how to mark such places.
-                    if map.next_value_seed(Skipped)? || mentions_wheelchair(&name) {
+                    // Skip the value. If it marks a wheelchair place, explain how Onsale marks them.
+                    let value = map.next_value_seed(Skipped)?;
+                    if Gist::of_text(&name).with_value(value) == Gist::Wheelchair {
+                        cx.mark_wheelchair();
                         cx.warn(Topic::Wheelchair(name.clone()), || {
                             format!("{}, so it marks no wheelchair place. {WHEELCHAIR_ADVICE}", ignored())
                         });
@@ -279,60 +281,89 @@ impl<'de, S: DeserializeSeed<'de>> Visitor<'de> for Nullable<S> {
     }
 }
 
-/// Discards a value, after checking its syntax and depth. Returns whether it mentions wheelchairs.
+/// What a skipped value says. A list or an object says the most of what its parts do.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+pub(super) enum Gist {
+    /// It is false, empty or a denial.
+    No,
+    Other,
+    Wheelchair,
+}
+
+impl Gist {
+    fn of_flag(is_set: bool) -> Gist {
+        if is_set { Gist::Other } else { Gist::No }
+    }
+
+    fn of_text(text: &str) -> Gist {
+        const NO: [&str; 8] = ["", "0", "n", "no", "none", "false", "nein", "否"];
+        if mentions_wheelchair(text) {
+            Gist::Wheelchair
+        } else {
+            Gist::of_flag(!denies_wheelchair(text) && !NO.iter().any(|it| text.eq_ignore_ascii_case(it)))
+        }
+    }
+
+    /// Returns the gist of a field with this name.
+    fn with_value(self, value: Gist) -> Gist {
+        if value == Gist::No { Gist::No } else { self.max(value) }
+    }
+}
+
+/// Discards a value, after checking its syntax and depth.
 pub(super) struct Skipped;
 
 impl<'de> DeserializeSeed<'de> for Skipped {
-    type Value = bool;
-    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<bool, D::Error> {
+    type Value = Gist;
+    fn deserialize<D: Deserializer<'de>>(self, deserializer: D) -> Result<Gist, D::Error> {
         deserializer.deserialize_any(self)
     }
 }
 
 impl<'de> Visitor<'de> for Skipped {
-    type Value = bool;
+    type Value = Gist;
 
     fn expecting(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         f.write_str("a value")
     }
 
-    fn visit_unit<E>(self) -> Result<bool, E> {
-        Ok(false)
+    fn visit_unit<E>(self) -> Result<Gist, E> {
+        Ok(Gist::No)
     }
 
-    fn visit_bool<E>(self, _: bool) -> Result<bool, E> {
-        Ok(false)
+    fn visit_bool<E>(self, value: bool) -> Result<Gist, E> {
+        Ok(Gist::of_flag(value))
     }
 
-    fn visit_u64<E>(self, _: u64) -> Result<bool, E> {
-        Ok(false)
+    fn visit_u64<E>(self, value: u64) -> Result<Gist, E> {
+        Ok(Gist::of_flag(value > 0))
     }
 
-    fn visit_i64<E>(self, _: i64) -> Result<bool, E> {
-        Ok(false)
+    fn visit_i64<E>(self, value: i64) -> Result<Gist, E> {
+        Ok(Gist::of_flag(value > 0))
     }
 
-    fn visit_f64<E>(self, _: f64) -> Result<bool, E> {
-        Ok(false)
+    fn visit_f64<E>(self, value: f64) -> Result<Gist, E> {
+        Ok(Gist::of_flag(value > 0.0))
     }
 
-    fn visit_str<E>(self, text: &str) -> Result<bool, E> {
-        Ok(mentions_wheelchair(text))
+    fn visit_str<E>(self, text: &str) -> Result<Gist, E> {
+        Ok(Gist::of_text(text))
     }
 
-    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<bool, A::Error> {
-        let mut mentions = false;
-        while let Some(in_element) = list.next_element_seed(Skipped)? {
-            mentions |= in_element;
+    fn visit_seq<A: SeqAccess<'de>>(self, mut list: A) -> Result<Gist, A::Error> {
+        let mut gist = Gist::No;
+        while let Some(element) = list.next_element_seed(Skipped)? {
+            gist = gist.max(element);
         }
-        Ok(mentions)
+        Ok(gist)
     }
 
-    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<bool, A::Error> {
-        let mut mentions = false;
-        while let Some((in_key, in_value)) = map.next_entry_seed(Skipped, Skipped)? {
-            mentions |= in_key || in_value;
+    fn visit_map<A: MapAccess<'de>>(self, mut map: A) -> Result<Gist, A::Error> {
+        let mut gist = Gist::No;
+        while let Some((name, value)) = map.next_entry_seed(Skipped, Skipped)? {
+            gist = gist.max(name.with_value(value));
         }
-        Ok(mentions)
+        Ok(gist)
     }
 }

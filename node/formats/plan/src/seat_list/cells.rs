@@ -3,7 +3,7 @@
 use onsale_units::{Message, message};
 
 use super::Line;
-use crate::convention::{SeatFlags, mentions_wheelchair};
+use crate::convention::{SeatFlags, denies_wheelchair, mentions_companion, mentions_wheelchair};
 use crate::model::Point;
 
 /// Indexes into a line's cells, in the order of the parent module's `COLUMNS`.
@@ -185,9 +185,9 @@ fn parse_flags(text: &str) -> Result<SeatFlags, CellError> {
         let is = |words: &str| words.split(' ').any(|word| folded == word);
         let has = |words: &str| words.split(' ').any(|word| folded.contains(word));
         let is_plain = is("no n false 0 none nein seat standard normal regular aisle notaccessible 否 普通");
-        let mark = if folded.is_empty() || is_plain {
+        let mark = if folded.is_empty() || is_plain || denies_wheelchair(part) {
             SeatFlags::default()
-        } else if has("companion carer begleit 陪同") {
+        } else if mentions_companion(part) {
             SeatFlags::COMPANION
         } else if mentions_wheelchair(part.trim()) || is("yes y true 1 x ja 是") {
             SeatFlags::WHEELCHAIR

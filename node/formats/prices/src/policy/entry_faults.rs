@@ -34,7 +34,9 @@ impl EntryFault {
         match self {
             EntryFault::PassEntersOnce { section, rule } if is_own(rule) => message!("entry.pass_times", name(section)),
             EntryFault::PassEntersOnce { section, .. } => message!("entry.pass", name(section)),
-            EntryFault::AddOnOpensGates { section, rule } if is_own(rule) => message!("entry.add_on_doors", name(section)),
+            EntryFault::AddOnOpensGates { section, rule } if is_own(rule) => {
+                message!("entry.add_on_doors", name(section))
+            }
             EntryFault::AddOnOpensGates { section, rule: Some(_) } => message!("entry.add_on_covered", name(section)),
             EntryFault::AddOnOpensGates { section, rule: None } => message!("entry.add_on", name(section)),
             EntryFault::LaterDayUsedUp { .. } => message!("products.repeat"),
@@ -155,9 +157,21 @@ mod tests {
         }
         for (text, position, cause) in [
             (format!("\n{pass}"), "line 2,", "rule of its own"),
-            (format!("{pass}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Weekend' }}]"), "line 4,", "one entry in all"),
-            (format!("{add_on}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Camping' }}]"), "line 4,", "has no `doors`"),
-            (format!("{add_on}\nentry = [\n{{ times = 1 }},\n{{ sections = 'Camping', doors = 'camp' }}]"), "line 3,", "has no `sections`"),
+            (
+                format!("{pass}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Weekend' }}]"),
+                "line 4,",
+                "one entry in all",
+            ),
+            (
+                format!("{add_on}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Camping' }}]"),
+                "line 4,",
+                "has no `doors`",
+            ),
+            (
+                format!("{add_on}\nentry = [\n{{ times = 1 }},\n{{ sections = 'Camping', doors = 'camp' }}]"),
+                "line 3,",
+                "has no `sections`",
+            ),
         ] {
             let refusal = parse(&text, safe()).unwrap_err();
             assert!(refusal.contains(position) && refusal.contains(cause), "{text}: {refusal}");

@@ -76,7 +76,7 @@ export const COLOURS = ["#c2410c", "#2563eb", "#0f8a6a", "#9333ea", "#ca8a04", "
  */
 /** @typedef {Placed & Figure} Area Its position is its centre. */
 /** @typedef {Block | Area} Item */
-/** @typedef {{format: number, name: string, bands: Band[], items: Item[]}} Drawing */
+/** @typedef {{format: number, name: string, bands: Band[], items: Item[], wheelchairMarks?: string}} Drawing */
 
 const PLACED = { id: 0, x: 0, y: 0, angle: 0 };
 const SEATING = { ...PLACED, section: "", band: 1, numbering: "all", firstSeat: 1, countsRemoved: false, marks: {} };

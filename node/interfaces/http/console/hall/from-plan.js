@@ -18,7 +18,9 @@ import { boxOf, centreOf, distance, normalAngle, placing, rounded } from "./geom
  * @typedef {{name: string, position: Point, rows: {row_number: string, position: Point, seats: PlanSeat[]}[], areas:
  *   PlanArea[]}} Zone
  */
-/** @typedef {{name: string, categories: {name: string, color?: string}[], zones: Zone[]}} Plan */
+/**
+ * @typedef {{name: string, categories: {name: string, color?: string}[], zones: Zone[], wheelchair_marks?: string}} Plan
+ */
 
 /** @type {Map<string, Mark>} */
 const ATTRIBUTES = new Map([
@@ -215,5 +217,6 @@ export function fromPlan(plan, unnamed) {
     name: plan.name,
     bands,
     items: [...blocks, ...areas].map((item, index) => ({ ...item, id: index + 1 })),
+    ...(plan.wheelchair_marks && { wheelchairMarks: plan.wheelchair_marks }),
   };
 }

@@ -219,5 +219,6 @@ export function toPlan(drawing, prefix = "s") {
     size: { width: Math.ceil(box.right) - left, height: Math.ceil(box.bottom) - top },
     categories: bands.flatMap(({ used, color }) => [...used].map((name) => ({ name, color }))),
     zones: [...zones.filter(({ rows }) => rows.length), { name: "Drawing", position: ORIGIN, rows: [], areas }],
+    ...(drawing.wheelchairMarks && { wheelchair_marks: drawing.wheelchairMarks }),
   };
 }

@@ -93,14 +93,25 @@ function newHallPage({ heading, params: { then }, signal }) {
   const chooser = h("input", { type: "file", accept: ".json,.toml", hidden: true });
   const outcome = h("div");
   const chooseFileButton = button([icon("file"), t("hall.import.plan")], () => chooser.click());
+  /**
+   * @param {File} file
+   * @param {string} [marks] What the seats with another tool's wheelchair marks are.
+   */
+  async function convert(file, marks) {
+    chooseFileButton.ariaBusy = "true";
+    const query = { name: file.name.replace(/\.\w+$/, ""), wheelchair_marks: marks };
+    await send("POST", withQuery("/v1/plans/convert", query), file)
+      .then(({ plan, warnings }) => openPlan(plan, warnings))
+      .catch((error) => {
+        if (marks || !String(error).includes("wheelchair_marks")) return fill(outcome, problemBox(error, null));
+        const choices = ["wheelchair", "ordinary"].map((it) => button(t(`hall.marks.${it}`), () => convert(file, it)));
+        return fill(outcome, h("p", { role: "alert" }, t("hall.marks")), bar(...choices));
+      });
+    chooseFileButton.ariaBusy = null;
+  }
   chooser.onchange = async () => {
     const file = chooser.files?.[0];
-    if (!file) return;
-    chooseFileButton.ariaBusy = "true";
-    await send("POST", withQuery("/v1/plans/convert", { name: file.name.replace(/\.\w+$/, "") }), file)
-      .then(({ plan, warnings }) => openPlan(plan, warnings))
-      .catch((error) => fill(outcome, problemBox(error, null)));
-    chooseFileButton.ariaBusy = null;
+    if (file) await convert(file);
     chooser.value = "";
   };
   const cards = Object.keys(TEMPLATES).map((name) => {

@@ -75,9 +75,15 @@ impl Admin {
         self.write_record(&owner, Service::RemoveHall { id }, &[]).await
     }
 
-    pub async fn convert_plan(&self, file: Bytes, name: String, caller: &Operator) -> Answer<ConvertedPlan> {
+    pub async fn convert_plan(
+        &self,
+        file: Bytes,
+        name: String,
+        wheelchair_marks: Option<String>,
+        caller: &Operator,
+    ) -> Answer<ConvertedPlan> {
         let owner = caller.organiser.as_deref().unwrap_or_default();
-        let convert = move || ConvertedPlan::of(file.into(), name);
+        let convert = move || ConvertedPlan::of(file.into(), name, wheelchair_marks.as_deref());
         Ok(self.parse_for(owner, convert).await??)
     }
 

@@ -73,9 +73,8 @@ impl Admin {
     ) -> Answer<responses::Applied> {
         let text = price_list::policy_text(file)?;
         let lists = |name| onsale_prices::policy::has_key(&text, &["returns", name]);
-        let has_refunds = |sale: &Sale, _: u64| {
-            sale.policy().returns.as_ref().is_none_or(|it| !it.refund_tiers.is_empty())
-        };
+        let has_refunds =
+            |sale: &Sale, _: u64| sale.policy().returns.as_ref().is_none_or(|it| !it.refund_tiers.is_empty());
         if lists("exchange") && !lists("refund_tiers") && self.query(event_id, has_refunds).await? {
             let reason = "returns: has `exchange` but no `refund_tiers`, which would end all refunds. Add the tiers, or \
                  `refund_tiers = []` for none";

@@ -93,6 +93,9 @@ console-hall-import = Already have a plan?
 console-hall-import-hint = Import a pretix plan (JSON), a sketch (TOML) or a seat list (CSV, XLSX), then edit it here.
 console-hall-import-list = Import seat list
 console-hall-import-plan = Import plan
+console-hall-marks = Some seats in this file seem to be marked for wheelchairs. How should they be sold?
+console-hall-marks-wheelchair = As wheelchair places
+console-hall-marks-ordinary = As ordinary seats
 console-hall-import-warnings =
     { $count ->
         [one] The file was imported with { $count } warning

@@ -355,6 +355,7 @@ console-detail-plan-date = { $text } 像是日期：请将该列设为文本格�
 console-detail-plan-empty = 表中没有座位
 console-detail-plan-id = 该 ID 也出现在第 { $line } 行：每个座位的 ID 必须唯一
 console-detail-plan-ids = { $count } 个座位的 ID 重复，已为其分配唯一 ID
+console-detail-plan-wheelchair_marks = 此座位似乎被标记为轮椅位，但会作为普通座位出售（此类座位共 { $count } 个）。请说明其类型：在座位图中写上 "wheelchair_marks": "wheelchair" 或 "ordinary"，或运行 `onsale ctl plan convert --wheelchair-marks`。在场馆编辑器中，可将其设为轮椅位，或重命名其票档
 console-detail-plan-kind = { $kind } 不是有效的座位类型：请填写轮椅、陪同、视线受限或锁定
 console-detail-plan-large = 演出厅压缩后不能超过 3 MiB，其绘图数据压缩前不能超过 16 MiB。请使用较小的背景图
 console-detail-plan-limit = 座位表最多可有 { $sections } 个区域和 { $seats } 个座位

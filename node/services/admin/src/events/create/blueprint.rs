@@ -43,6 +43,7 @@ impl Blueprint {
             dedupe: event.dedupe,
             stage: event.stage.as_deref().map(StageChoice::from),
             requires_category: true,
+            requires_wheelchair_choice: true,
             ..Options::default()
         };
         let mut imported = onsale_plan::read(&event.plan, &options).map_err(invalid_plan)?;

@@ -80,10 +80,11 @@ impl Admin {
         hall_id: Option<String>,
     ) -> Answer<Imported> {
         match (plan, hall_id) {
-            (Some(plan), None) => Ok(self.parse(event_id, move || import(plan.get().as_bytes())).await??),
+            (Some(plan), None) => Ok(self.parse(event_id, move || import(plan.get().as_bytes(), true)).await??),
             (None, Some(id)) => {
                 let id = id_text(requests::id("hall_id", &id)?);
-                self.read_hall(&id, caller, |hall| import(&onsale_plan::unpack(&hall.plan).map_err(internal)?)).await
+                self.read_hall(&id, caller, |hall| import(&onsale_plan::unpack(&hall.plan).map_err(internal)?, false))
+                    .await
             }
             _ => Err(Problem::bad_request("set exactly one of plan and hall_id").into()),
         }
@@ -104,8 +105,10 @@ fn check_renames(renames: &[(String, String)], current: &SeatMap, wanted: &SeatM
     }
 }
 
-fn import(json: &[u8]) -> Result<Imported, Problem> {
+/// A saved hall was checked when it was saved.
+fn import(json: &[u8], is_new: bool) -> Result<Imported, Problem> {
     // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
-    let options = onsale_plan::Options { dedupe: true, ..onsale_plan::Options::default() };
+    let options =
+        onsale_plan::Options { dedupe: true, requires_wheelchair_choice: is_new, ..onsale_plan::Options::default() };
     onsale_plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error))
 }
