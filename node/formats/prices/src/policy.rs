@@ -185,11 +185,17 @@ impl Parser<'_> {
         }
         self.check_sale_starts(fields, &policy);
         if self.cx.defaults.refuses_entry_faults && self.reader.error_count() == 0 {
+            let mut added = Vec::new();
             for fault in entry_faults(&policy) {
-                let (key, row) = fault.row(&policy);
-                let span = self.list(fields.get(key)).get(row).map_or(0..0, |it| it.span());
-                self.error(span, fault.message(&policy, &self.cx.sections));
+                let rules = fault.default_rules(&policy);
+                if rules.is_empty() {
+                    let (key, row) = fault.row(&policy);
+                    let span = self.list(fields.get(key)).get(row).map_or(0..0, |it| it.span());
+                    self.error(span, fault.message(&policy, &self.cx.sections));
+                }
+                added.extend(rules);
             }
+            self.add_entry_rules(&mut policy, added);
         }
         let (sellers, referrals) = (policy.sellers.iter(), policy.referrals.iter());
         let sellers = sellers.map(|it| format!("the seller {}", it.partner.0));

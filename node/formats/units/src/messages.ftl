@@ -120,7 +120,6 @@ console-detail-entry-add_on_doors = this rule has no `doors`, so the add-on "{ $
 console-detail-entry-copy = the entry rules would turn away valid tickets, or let add-ons open the main gate. Correct them before you copy the event: see Unsafe settings
 console-detail-entry-doors = "{ $doors }" counts as one door, which no gate has. Write a list, like ["north", "south"]
 console-detail-entry-pass = the pass "{ $name }" would be refused on its second day. Give it an entry rule of its own, for example with `times_a_day = 1`
-console-detail-entry-pass_times = this rule allows one entry in all, so the pass "{ $name }" would be refused on its second day. Add `times_a_day = 1`, or `times = 1` if it is to enter only once
 console-detail-entry-period = an entry rule ends before it starts, so it admits nobody. Correct its `from` or `until`
 console-detail-event-past = { $name } is in the past. Check the year. To record a past event, create it without a date, and then set that
 console-detail-event-unpriced = the event has no prices, so the shop could sell nothing. Set them first

@@ -51,6 +51,19 @@ impl Parser<'_> {
         CheckInPolicy { rules, offsets }
     }
 
+    /// Adds rules to those that the file has, before those of the time slots.
+    pub(super) fn add_entry_rules(&mut self, policy: &mut Policy, added: Vec<EntryRule>) {
+        let rules = &mut policy.entry.rules;
+        if rules.is_empty() && !added.is_empty() {
+            rules.push(EntryRule { entries_max: 1, ..EntryRule::default() });
+        }
+        let at = rules.len().saturating_sub(policy.inventory.slots.len());
+        if at + added.len() > ROWS_MAX {
+            self.error(0..0, onsale_units::message!("terms.many", ROWS_MAX).prefixed("entry"));
+        }
+        rules.splice(at..at, added);
+    }
+
     /// Warns of a batch or reminder whose sale starts after the last entry rule has ended.
     pub(super) fn check_sale_starts(&mut self, fields: &mut Fields<'_, '_>, policy: &Policy) {
         let ends = policy.entry.rules.iter().map(|rule| rule.until_ms);

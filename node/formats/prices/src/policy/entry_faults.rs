@@ -1,6 +1,7 @@
 //! Finds the entry rules that would turn away a valid ticket, or admit somebody without one.
 //!
-//! A policy with such a fault is refused, unless its event has one already. Its sold tickets may depend on those rules.
+//! A policy with such a fault is refused, unless the fault is an omission that has a safe reading. An event that has one
+//! already keeps it, because its sold tickets may depend on those rules.
 
 use onsale_domain::check_in::EntryRule;
 use onsale_domain::policy::Policy;
@@ -9,6 +10,9 @@ use toml::de::{DeTable, DeValue};
 
 use super::entry::{runs_into, uses_up};
 use crate::fields::{Fields, LIST_SEPARATORS};
+
+/// The least time between two entries of a pass whose rules do not say how often it enters.
+const PASS_PAUSE_MS: u64 = 6 * 3_600_000;
 
 /// `rule` is the index of the entry rule that has the fault, or `None` if the policy has no rules.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -32,7 +36,6 @@ impl EntryFault {
         let name = |section: &u16| sections.get(usize::from(*section)).cloned().unwrap_or_default();
         let is_own = |rule: &Option<usize>| rule.is_some_and(|at| !policy.entry.rules[at].sections.is_empty());
         match self {
-            EntryFault::PassEntersOnce { section, rule } if is_own(rule) => message!("entry.pass_times", name(section)),
             EntryFault::PassEntersOnce { section, .. } => message!("entry.pass", name(section)),
             EntryFault::AddOnOpensGates { section, rule } if is_own(rule) => {
                 message!("entry.add_on_doors", name(section))
@@ -44,6 +47,28 @@ impl EntryFault {
             EntryFault::EmptyPeriod { .. } => message!("entry.period"),
             EntryFault::JoinedDoors { doors, .. } => message!("entry.doors", doors),
         }
+    }
+
+    /// Returns the rules that give a pass one entry for each of its days, where its rules omit `times`. A pause separates
+    /// the days, because the policy need not have a time zone, nor say when its nights end.
+    pub(super) fn default_rules(&self, policy: &Policy) -> Vec<EntryRule> {
+        let EntryFault::PassEntersOnce { section, .. } = *self else {
+            return Vec::new();
+        };
+        let pass = policy.inventory.passes.iter().find(|it| it.section == section);
+        let entries_max = pass.map_or(1, |it| it.includes.len() as u32);
+        let for_pass = |rule: &EntryRule| EntryRule {
+            sections: vec![section],
+            entries_max,
+            pause_ms: rule.pause_ms.max(PASS_PAUSE_MS),
+            ..rule.clone()
+        };
+        if policy.entry.rules.is_empty() {
+            return vec![for_pass(&EntryRule::default())];
+        }
+        let omitting = policy.entry.rules.iter().zip(states_times(&policy.source)).filter(|(_, has_times)| !has_times);
+        let covering = omitting.filter(|(rule, _)| rule.sections.is_empty() || rule.sections.contains(&section));
+        covering.map(|(rule, _)| for_pass(rule)).collect()
     }
 
     /// Returns the key and the index of the row that the error points at.
@@ -138,11 +163,7 @@ mod tests {
         let add_on = "addition.section = 'Camping'";
         let days = "[{ until = 2083-01-02T00:00:00Z }, { from = 2083-01-02T10:00:00Z }]";
         for (text, error) in [
-            (pass.to_owned(), "second day"),
-            (
-                format!("{pass}\nentry = [{{ sections = 'Weekend' }}, {{ sections = 'Friday', times = 1 }}]"),
-                "second day",
-            ),
+            (format!("{pass}\nentry.times = 1"), "second day"),
             (add_on.to_owned(), "main gate"),
             (format!("{add_on}\nentry = [{{ sections = 'Friday' }}, {{ sections = 'Camping' }}]"), "main gate"),
             (format!("{add_on}\nentry = [{{ times = 1 }}, {{ sections = 'Camping', doors = 'camp' }}]"), "main gate"),
@@ -156,12 +177,8 @@ mod tests {
             parse(&text, safe().kept_by(&stored, &Default::default())).unwrap();
         }
         for (text, position, cause) in [
-            (format!("\n{pass}"), "line 2,", "rule of its own"),
-            (
-                format!("{pass}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Weekend' }}]"),
-                "line 4,",
-                "one entry in all",
-            ),
+            (format!("{pass}\nentry = [\n{{ times = 1 }}]"), "line 3,", "rule of its own"),
+            (format!("\n{add_on}"), "line 2,", "rule of its own"),
             (
                 format!("{add_on}\nentry = [\n{{ sections = 'Friday' }},\n{{ sections = 'Camping' }}]"),
                 "line 4,",
@@ -179,6 +196,28 @@ mod tests {
         for limit in ["times = 1", "in_and_out = true"] {
             let rules = format!("[{{ sections = 'Camping', doors = 'camp' }}, {{ sections = 'Weekend', {limit} }}]");
             parse(&format!("{pass}\n{add_on}\nentry = {rules}"), safe()).unwrap();
+        }
+    }
+
+    #[test]
+    fn pass_enters_once_for_each_day_unless_its_rules_say_otherwise() {
+        use onsale_domain::check_in::{Scan, TicketClass};
+        let defaults = PolicyDefaults { refuses_entry_faults: true, ..PolicyDefaults::default() };
+        for entry in ["", "entry = [{ sections = ['Friday', 'Weekend'], doors = 'main' }]"] {
+            let text = format!("pass = {{ section = 'Weekend', includes = ['Friday', 'Saturday'] }}\n{entry}");
+            let policy = parse(&text, defaults.clone()).unwrap();
+            assert_eq!(super::entry_faults(&policy), []);
+            let admitted_hours = |section| {
+                let (class, mut before) = (TicketClass { kind: "", section: Some(section) }, Vec::new());
+                for hour in [20, 21, 36, 60] {
+                    let scan = Scan { at_ms: hour * 3_600_000, gate: "main".into(), ..Scan::default() };
+                    if policy.entry.evaluate(class, &before, &scan, &[]).is_ok() {
+                        before.push(scan);
+                    }
+                }
+                Vec::from_iter(before.iter().map(|scan| scan.at_ms / 3_600_000))
+            };
+            assert_eq!((admitted_hours(0), admitted_hours(2)), (vec![20], vec![20, 36]), "{entry}");
         }
     }
 }

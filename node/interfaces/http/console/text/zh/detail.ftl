@@ -115,7 +115,6 @@ console-detail-entry-add_on_doors = 此规则没有 `doors`，因此附加项目
 console-detail-entry-copy = 入场规则会拒绝有效门票，或让附加项目通过主入口。请先更正（见“不安全的设置”），再复制活动
 console-detail-entry-doors = “{ $doors }”会被当作一个入口，任何闸口都无法匹配。请写成列表，例如 ["north", "south"]
 console-detail-entry-pass = 通票“{ $name }”第二天将无法入场。请为它单独添加入场规则，例如使用 `times_a_day = 1`
-console-detail-entry-pass_times = 此规则总共只允许入场一次，因此通票“{ $name }”第二天将无法入场。请添加 `times_a_day = 1`；如果只允许入场一次，请写明 `times = 1`
 console-detail-entry-period = 有一条入场规则的结束时间早于开始时间，无人可以入场。请更正其 `from` 或 `until`
 console-detail-event-past = { $name } 已过去，请检查年份。如需录入过去的活动，请先创建不带日期的活动，再设置日期。
 console-detail-event-unpriced = 活动还没有价格，商店无法售票。请先设置价格。
