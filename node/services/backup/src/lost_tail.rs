@@ -13,7 +13,7 @@ use std::path::{Path, PathBuf};
 use anyhow::Context as _;
 use onsale_api::gap::{Line, Recorded};
 use onsale_cluster::map::Map;
-use onsale_cluster::types::ROOT_GROUP;
+use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use onsale_domain::ids::SaleId;
 use onsale_proto::log::v1::{RecoveryNote, SaleSnapshot, SurvivingLog};
 
@@ -78,15 +78,19 @@ impl LostTail {
         self.events.iter().copied()
     }
 
-    /// Unpacks the changes of one of the `actors`.
-    pub fn changes_of(&self, id: u64) -> anyhow::Result<LostChanges> {
-        let [base, last] = self.snapshots(id).map(|it| it.map(unpack).transpose());
+    /// Unpacks the changes of one of the `actors`, which the running cluster has in `group`.
+    pub fn changes_of(&self, id: u64, group: GroupId) -> anyhow::Result<LostChanges> {
+        let snapshots @ [_, newest] = self.snapshots(id);
+        let mut in_group = self.state.later_groups.get(&group).into_iter().flat_map(|it| &it.sales);
+        let has_stayed = in_group.any(|it| Some(it) == newest);
+        let [base, last] = snapshots.map(|it| it.map(unpack).transpose());
         let facts = &self.state.facts;
         let mut groups = facts.incomplete.iter().filter_map(|group| self.state.groups.get(group));
         Ok(LostChanges {
             id,
             base: base?,
             last: last?,
+            has_stayed,
             withdrawals: facts.withdrawals.get(&id).cloned().unwrap_or_default(),
             is_incomplete: groups.any(|group| group.sales.iter().any(|it| it.sale_id == id)),
         })
@@ -117,7 +121,8 @@ impl LostTail {
     pub fn write_gap_file(&self, data_dir: &Path, map: &Map, lost_since_ms: u64) -> anyhow::Result<PathBuf> {
         let (mut lines, mut recordings) = (Vec::new(), Vec::new());
         for id in self.actors().filter(|id| !SaleId(*id).is_organiser()) {
-            let LostChanges { base, last: Some(last), .. } = self.changes_of(id)? else {
+            let [base, last] = self.snapshots(id).map(|it| it.map(unpack).transpose());
+            let (base, Some(last)) = (base?, last?) else {
                 continue;
             };
             let own = gap::between(id, base.as_ref(), &last, &self.state.facts);

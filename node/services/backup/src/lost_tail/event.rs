@@ -2,6 +2,9 @@
 //!
 //! Orders, cancellations, erasures and withdrawals of consent come back. Other changes are listed, and pause the event
 //! if they may have taken something off sale.
+//!
+//! A survivor can also have *diverged*: its log ends in entries that were never committed, or another event has sent it
+//! work since the takeover. Neither was reported to a buyer, so a backup that contradicts them replaces it.
 
 use onsale_api::text::id_text;
 use onsale_cluster::map::UndoneChanges;
@@ -9,6 +12,7 @@ use onsale_domain::Sale;
 use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{OrderId, PartnerId, SaleId};
+use onsale_domain::order::Order;
 use onsale_domain::outcome::Outcome;
 use onsale_domain::plan::SectionStatus;
 use onsale_domain::state::SaleState;
@@ -25,6 +29,8 @@ pub struct LostChanges {
     pub(super) id: u64,
     pub(super) base: Option<Sale>,
     pub(super) last: Option<Sale>,
+    /// The event is in the group whose backup has `last`. That group is behind, so it has acknowledged no more.
+    pub(super) has_stayed: bool,
     pub(super) withdrawals: Vec<Service>,
     /// A part of its group's tail is missing from the backup too.
     pub(super) is_incomplete: bool,
@@ -55,6 +61,30 @@ impl LostChanges {
     }
 
     pub fn repair(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
+        let merged = self.merge_into(current, now_ms)?;
+        let is_whole = self.has_stayed && self.base.is_some() && !self.is_incomplete;
+        let Some(mut last) = self.last.as_ref().filter(|_| is_whole).map(Sale::export) else {
+            return Ok(merged);
+        };
+        // A merge would accept this if the other order was cancelled, although the number is part of the ticket codes.
+        let has_other_numbers = current.orders.iter().zip(&last.orders).any(|(own, backup)| own.id != backup.id);
+        // The cluster may have lost the end of an upgrade.
+        if !(merged.has_conflicts || has_other_numbers) || last.level > current.level {
+            return Ok(merged);
+        }
+        last.revision.0 = last.revision.0.max(current.revision.0) + 1;
+        let is_changed = |(number, order): &(usize, &Order)| current.orders.get(*number) != Some(*order);
+        let orders = last.orders.iter().enumerate().filter(is_changed).count().max(merged.orders);
+        let text = format!(
+            "event {} continues from the backup, which contradicts changes that were never acknowledged. \
+             {orders} orders came back, or changed",
+            self.id
+        );
+        let notes = vec![RecoveryNote { sale_id: self.id, text, needs_action: false }];
+        Ok(Repair { sale: Some(Sale::restore(last)?), orders, has_conflicts: false, notes })
+    }
+
+    fn merge_into(&self, current: &SaleState, now_ms: u64) -> anyhow::Result<Repair> {
         let (event, mut sale) = (self.id, Sale::restore(current.clone())?);
         let (mut undone, mut conflict, mut notes) = (UndoneChanges::default(), None, Vec::new());
         let mut note = |text, needs_action| notes.push(RecoveryNote { sale_id: event, text, needs_action });

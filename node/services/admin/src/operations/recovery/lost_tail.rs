@@ -118,7 +118,7 @@ impl Admin {
             let unreachable = if in_no_group.contains(&SaleId(id)) {
                 "is in no group"
             } else {
-                match self.repair_actor(recovery, tail, id).await {
+                match self.repair_actor(recovery, tail, id, group).await {
                     Err(error) if is_frozen(&error) => "is frozen",
                     result => {
                         result.with_context(|| format!("cannot repair event {id}"))?;
@@ -133,9 +133,15 @@ impl Admin {
         Ok(())
     }
 
-    async fn repair_actor(&self, recovery: &Recovery, tail: &Arc<LostTail>, id: u64) -> anyhow::Result<()> {
+    async fn repair_actor(
+        &self,
+        recovery: &Recovery,
+        tail: &Arc<LostTail>,
+        id: u64,
+        group: GroupId,
+    ) -> anyhow::Result<()> {
         let own = Arc::clone(tail);
-        let lost = blocking(move || own.changes_of(id)).await??;
+        let lost = blocking(move || own.changes_of(id, group)).await??;
         let (erasures, is_event) = (lost.erasures(), lost.is_event());
         let erased = note("the erasures and withdrawals of consent that were lost have been repeated".into());
         let erased = (!erasures.is_empty()).then_some(erased);
