@@ -1,12 +1,12 @@
 //! Tests the waiting list that reserves tickets.
 
+use onsale_domain::TicketNumber;
 use onsale_domain::after_sale::Deal;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::{Phase, Rejection};
 use onsale_domain::rules::SaleRules;
-use onsale_domain::ticket::TicketNumber;
 use onsale_domain::waitlist::Wanted;
 
 use crate::policy::railway::train;

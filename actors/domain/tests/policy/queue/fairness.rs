@@ -186,7 +186,7 @@ fn resale_offer_goes_to_the_queue_in_its_order() {
         }
     }
     shop.run(Service::OfferTicket { order, place: 0, price: Some(100) });
-    let ticket = onsale_domain::ticket::TicketNumber::default();
+    let ticket = onsale_domain::TicketNumber::default();
     for id in [4, 2, 5] {
         let turn = shop.sale.resale_turn(ticket).unwrap().clone();
         assert_eq!(turn.buyer, BuyerId(id));

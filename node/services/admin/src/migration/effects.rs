@@ -149,6 +149,8 @@ fn effects(feature: Feature) -> Vec<Effect> {
         SeasonReturns => when(|sale, _| sale.orders().any(|it| sale.season(it.id).is_some())),
         PlatformIbans => vec![],
         CheaperPlaces => vec![],
+        ResaleTurns => when(|sale, _| resells(sale)),
+        KeptPasses => vec![],
         OffStepAmounts =>
             when(|sale, _| sale.price_list().is_some_and(|(_, prices)| prices.list.has_off_step_amount())),
     }
