@@ -231,6 +231,8 @@ fn through_migration<T>(
     let archive_soon = |config: &mut Config| config.sale.archive_after_s = 1;
     fixture.local().reconfigure(0, archive_soon).unwrap();
     fixture.restart();
+    // Stripe's adapter starts no payment that seems to be a day old.
+    fixture.confirm_clock();
     let (mut site, opera, _) = Site::on(fixture.player.local, TestEnv::new("sandbox"));
     let env = add_platform(&site);
     site.ok(&site.operator, SAVE_ACCOUNT, connected("Opera"));
