@@ -19,8 +19,8 @@ def backup_fails(drill: Any) -> None:
     place, away = drill.directory / "backup", drill.directory / "away"
     claim = place / "cluster"
     for node in 1, 2, 3:
-        # The drill edits the claim. `encrypt` is not in the file while it has its default, so it joins this line.
-        drill.set(node, backup__to=f'"{place}"\nencrypt = false')
+        # The drill edits the claim, which must therefore be plain.
+        drill.set(node, backup__to=f'"{place}"', backup__encrypt="false")
         drill.again(node)
     drill.wait(60, "the backup begins", claim.exists)
     drill.say("the backup is made to look three days old")

@@ -51,7 +51,7 @@ def receiver_down(drill: Drill) -> None:
         drill.until(SOLD, lambda orders: orders > 0)
         drill.hush()
         for node in 1, 2, 3:
-            drill.set(node, post__destinations=destinations, post__inside="['127.0.0.1']")
+            drill.set(node, notifications__destinations=destinations, notifications__allow_private="['127.0.0.1']")
             drill.again(node)
         policy = drill.directory / "policy.toml"
         policy.write_text('notifications = "shop"\n')

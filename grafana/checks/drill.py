@@ -195,9 +195,13 @@ class Drill:
         lines = file.read_text().splitlines()
         for name, value in keys.items():
             section, _, key = name.partition("__")
-            begins = lines.index(f"[{section}]")
-            at = next(at for at in range(begins, len(lines)) if lines[at].startswith(f"{key} ="))
-            lines[at] = f"{key} = {value}"
+            # The file omits every key that has its default, and every empty table.
+            if f"[{section}]" not in lines:
+                lines.append(f"[{section}]")
+            begins = lines.index(f"[{section}]") + 1
+            ends = next((at for at in range(begins, len(lines)) if lines[at].startswith("[")), len(lines))
+            others = [line for line in lines[begins:ends] if not line.startswith(f"{key} =")]
+            lines[begins:ends] = [f"{key} = {value}", *others]
             self.say(f"node-{node}.toml: {section}.{key} = {value}")
         file.write_text("\n".join(lines) + "\n")
 

@@ -62,7 +62,7 @@ def add_fourth(drill: Drill) -> None:
     sections = {
         "node": {"id": 4, "data_dir": str(drill.data / "node-4"), **addresses},
         "cluster": {"join": drill.http[0], "secret": first["cluster"]["secret"]},
-        "raft": first["raft"],
+        "raft": first.get("raft", {}),
         "log": first["log"],
     }
     lines = []
