@@ -103,6 +103,8 @@ class Platform:
             cluster.secret = "{self.data.secret}"
             privacy.master_key = "{self.directory}/master.key"
             log.sync_max_ms = 60000
+            # One partner places years of orders in minutes.
+            partner.calls_per_s = 0
             # A new node then needs snapshots, even if the data set is small.
             raft.keep_entries = 1
             {settings}

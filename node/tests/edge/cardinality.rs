@@ -168,7 +168,8 @@ async fn sell_through_channels(node: &Node) {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "slow: sends a million calls"]
 async fn series_count_stays_bounded_after_a_million_distinct_inputs() {
-    let node = Node::start(|_| {});
+    // The partner's rate limit would stop most inputs before they could reach a label.
+    let node = Node::start(|config| config.partner.calls_per_s = 0);
     let read_metrics = || parse_scrape(&api::metrics(&node.http_address()).unwrap());
     let before = read_metrics().series;
     let http = node.http_address();

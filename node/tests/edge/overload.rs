@@ -28,6 +28,8 @@ fn small_queue() -> Node {
     Node::start(|config| {
         config.sale.queue_commands = QUEUE;
         config.sale.batch_commands = 100;
+        // Only the full queue may refuse a call.
+        config.partner.calls_per_s = 0;
         // Keep the caches small, so that memory growth reflects queued calls rather than completed ones.
         config.log.cache_mib = 4;
         config.index.cache_mib = 4;

@@ -159,7 +159,8 @@ async fn joins_for_unknown_events_leave_no_state() {
     if !rerun_in_child() {
         return;
     }
-    let node = TestNode::open(1, 1).await;
+    let unlimited = onsale_grpc::Config { calls_per_s: 0, ..Default::default() };
+    let node = TestNode::open_with(unlimited, Default::default(), 1, 1).await;
     let mut client = AdmissionServiceClient::new(node.channel.clone());
     let mut session = Session::open(&node).await;
     let before = node.entries();

@@ -44,6 +44,8 @@ fn a_million_orders_are_restored() {
     let store = tempfile::tempdir().unwrap();
     let mut base = Config::default();
     (base.backup.to, base.backup.encrypt) = (path_str(store.path()).into(), false);
+    // One partner sells every seat.
+    base.partner.calls_per_s = 0;
     let mut old = start_program(&program, 3, base);
     // Twice the seats, so that the cluster is lost in the middle of the rush.
     let plan = venue::plan("Arena", (2 * target).div_ceil(EVENTS * 2_500) as u32, 2_500);
