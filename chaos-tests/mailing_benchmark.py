@@ -155,6 +155,7 @@ def main() -> None:
             to = "smtp://{LOOPBACK}:{sink.port}"
             from = "tickets@example.org"
             per_s = {options.per_s}
+            per_day = 0
         """
         try:
             with cluster(Path(options.program), Path(directory), settings) as nodes:
