@@ -31,7 +31,13 @@ after(async () => {
 });
 const { partner_id } = await node.call("POST", "/v1/partners", { name: "Reseller" });
 const { key, key_id } = await node.call("POST", "/v1/keys", { role: "partner", partner_id });
-const event = await node.theatre("Aida");
+
+async function theatre(name) {
+  const id = await node.theatre(name);
+  await node.call("PUT", `/v1/events/${id}/sellers/${partner_id}`, {});
+  return id;
+}
+const event = await theatre("Aida");
 
 function definitions(directory) {
   const args = ["build", here("../../../proto"), "--config", '{"version":"v2"}', "--output", "-"];
@@ -45,7 +51,7 @@ for (const scheme of ["http", "https"]) {
 
   test(`the guide's curl commands sell one ticket over ${scheme}, even if repeated`, async () => {
     const blocks = [...read("docs/developer/json.md").matchAll(/```sh\n(.*?)```/gs)].map((match) => match[1]);
-    const env = { EVENT: await node.theatre(scheme), SHOP_KEY: key, PARTNER_URL: baseUrl, CURL_CA_BUNDLE: caFile };
+    const env = { EVENT: await theatre(scheme), SHOP_KEY: key, PARTNER_URL: baseUrl, CURL_CA_BUNDLE: caFile };
     const sell = () => run("bash", ["-euo", "pipefail", "-c", blocks.join("")], env);
     const code = await sell();
     assert.ok(Number(JSON.parse(readFileSync(join(cwd, "hold.json"))).price.total) > 0);
