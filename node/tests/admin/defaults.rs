@@ -84,6 +84,21 @@ fn every_interface_creates_the_same_settings() {
 }
 
 #[test]
+fn latecomers_buy_at_the_counter_but_not_online() {
+    let node = TestNode::start();
+    let event = create(&node, now_ms() - HOUR_MS);
+    node.admit_all(event);
+    node.put_on_sale(event);
+    let shown: pb::GetEventResponse = node.shop_rpc("get_event", pb::GetEventRequest { event_id: event }).unwrap();
+    assert_eq!(shown.event.unwrap().phase(), pb::EventPhase::Closed);
+    assert!(node.shop_send("place_hold", best_hold(event, 1)).is_err());
+    let hold = node.post(&format!("/v1/events/{event}/counter/holds"), r#"{"lines": [{"quantity": 1}]}"#);
+    let order = json!({ "hold_id": hold["hold_id"], "payment_reference": "cash" });
+    let sold = node.post(&format!("/v1/events/{event}/counter/orders"), &order.to_string());
+    assert_eq!(sold["tickets"].as_array().unwrap().len(), 1);
+}
+
+#[test]
 fn partner_needs_an_invitation_or_a_key_for_the_organiser() {
     let mut node = TestNode::start();
     let event = create(&node, now_ms() + HOUR_MS);

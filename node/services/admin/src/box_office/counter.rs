@@ -114,10 +114,11 @@ pub async fn hold(
 
     Box::pin(admin.attach_counter_member(caller, event_id, (hold, replaces), member)).await?;
 
-    // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or change an
-    // existing hold. An ordinary `PlaceHold` serves all other carts.
+    // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or to a
+    // latecomer, or change an existing hold. An ordinary `PlaceHold` serves all other carts.
+    let is_late = admin.read(&replica, serves_latecomers).await?;
     let cart = decode_cart(&record)?;
-    let result = if needs_in_house || for_order.is_some() || has_waiting_room || replaces.is_some() {
+    let result = if needs_in_house || for_order.is_some() || has_waiting_room || is_late || replaces.is_some() {
         let cart = Box::new(CounterCart { replaces, takes_house_seats, is_complimentary, is_in_house, ..cart });
         let command = Command::from(match for_order {
             Some(order) => Service::HoldForOrder { order, hold, cart },
@@ -144,6 +145,16 @@ pub async fn hold(
     });
     let held = held.await.map_err(retry_with_same_key(key))?;
     Ok(held.map_err(Problem::rejected)?.cart(&map))
+}
+
+/// Returns whether the counter may sell tickets that shops no longer do. It looks ahead, because the hold is decided
+/// a moment later.
+fn serves_latecomers(sale: &Sale, now_ms: u64) -> bool {
+    let soon_ms = now_ms + 60_000;
+    let mut sections = (0..=u16::MAX).take(sale.venue().sections.len());
+    sale.online_phase_at(soon_ms) != sale.phase_at(soon_ms)
+        || sale.inventory().line.is_some()
+            && sections.any(|it| sale.departs_ms(it).is_some_and(|at_ms| at_ms <= soon_ms))
 }
 
 /// Converts an encoded `PlaceHold` command into a cart. Its lines were validated when it was encoded.
