@@ -162,6 +162,8 @@ test("the phone gives the node's verdicts", async (t) => {
 
   const otherDay = new Date(inHours(72)).toLocaleDateString("en", { weekday: "short" }).toLowerCase();
   const any = 'times = "any"';
+  // Some of these rules lock out a sold ticket, which a policy has to confirm.
+  const { starts_at } = await rig.node.call("GET", `/v1/events/${id}`);
   for (const rule of [
     `${any}\ndoors = "north"`,
     `${any}\ndoors = ["south", "northern"]`,
@@ -174,7 +176,7 @@ test("the phone gives the node's verdicts", async (t) => {
     `times = 1\n[[entry]]\n${any}\ndoors = "south"`,
     "in_and_out = true",
   ]) {
-    await call("PUT", "policy", `time_zone = "Europe/Berlin"\n[[entry]]\n${rule}`);
+    await call("PUT", "policy", `entry_times_for = ${starts_at}\ntime_zone = "Europe/Berlin"\n[[entry]]\n${rule}`);
     await compare("code", code);
     assert.equal(await page.getByText("No ticket can enter at this gate").isVisible(), rule.includes("northern"));
   }
