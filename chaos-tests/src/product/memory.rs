@@ -265,7 +265,9 @@ impl Simulation {
                 }
             }
             self.run_now(generators::run_admin_tasks);
-            if oracle::unfinished(&self.actors).is_none() {
+            // A round's last command may have expired a transfer, whose sweep releases the rest of its basket.
+            let has_sweep = self.actors.values().any(|it| it.is_sweep_due(self.now_ms));
+            if !has_sweep && oracle::unfinished(&self.actors).is_none() {
                 break;
             }
         }
