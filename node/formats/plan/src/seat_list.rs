@@ -78,7 +78,8 @@ pub fn to_plan(name: &str, lines: &[Line]) -> Result<Plan, Vec<LineError>> {
         positions::generate(&mut plan);
     }
     let normalised = normalise(&plan.to_json(), &options);
-    Ok(normalised.map_err(|it| list_error(it.into()))?.plan)
+    // Nobody has said yet what a category such as `Rollstuhl` is.
+    Ok(Plan { wheelchair_marks: None, ..normalised.map_err(|it| list_error(it.into()))?.plan })
 }
 
 /// Reads a file by its headings. Returns `None` if it is not a seat list.

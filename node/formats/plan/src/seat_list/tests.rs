@@ -53,6 +53,13 @@ fn positions_in_metres_decide_the_neighbours() {
 }
 
 #[test]
+fn category_that_names_wheelchairs_needs_a_choice() {
+    let json = to_plan_json("row,seat,category\nA,1,Rollstuhl\nA,2,Stalls\n".into()).unwrap();
+    let strict = Options { requires_wheelchair_choice: true, ..Options::default() };
+    assert!(crate::read(&json, &strict).unwrap_err().to_string().contains("wheelchair_marks"));
+}
+
+#[test]
 fn errors_name_every_line() {
     let error = read("row,seat,kind\nA,1-3,\na,2,\nB,,blocked\nC,1,sofa\nD,1-999999,\n").unwrap_err();
     for part in [
