@@ -130,3 +130,14 @@ fn program_at_a_real_door_needs_a_numbers_letters() {
     });
     assert_eq!(passes, [false, true]);
 }
+
+#[test]
+fn statement_without_an_organiser_is_not_filed_in_an_unused_book() {
+    let node = TestNode::start();
+    for organiser in ["", "&organiser=Opera"] {
+        node.post(&format!("/v1/events?name=Night&dedupe=true{organiser}"), HALL);
+    }
+    let statement = "Date,Amount,Currency,Reference\n2026-09-01,10.00,EUR,Tickets\n";
+    let refused = node.call("POST", "/v1/bank/statements", statement);
+    assert!(refused.status == 400 && refused.text().contains("name the organiser"), "{}", refused.text());
+}

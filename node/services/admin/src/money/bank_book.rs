@@ -47,6 +47,10 @@ pub(super) struct Book<'a> {
     pub is_stored: bool,
 }
 
+fn organiser_required() -> Problem {
+    Problem::bad_request("organiser: name the organiser whose events use this bank account")
+}
+
 pub(super) fn decimals(currency: &str) -> u32 {
     onsale_units::currency::exponent(currency).unwrap_or(2)
 }
@@ -82,8 +86,13 @@ impl<'a> Book<'a> {
             Some(name) => all.take(&name),
             None => all.pop_first().filter(|it| it.is_empty() || all.is_empty()),
         };
-        let reason = "organiser: name the organiser whose events use this bank account";
-        Ok(Book { admin, organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?, is_stored: true })
+        Ok(Book { admin, organiser: organiser.ok_or_else(organiser_required)?, is_stored: true })
+    }
+
+    /// Call it for a book without transfers. If it was opened by leaving out the name, an organiser's was meant.
+    pub fn check_is_meant(&self) -> Result<(), Problem> {
+        let has_others = events_by_organiser(&self.admin.map()).len() > 1;
+        if self.organiser.is_empty() && has_others { Err(organiser_required()) } else { Ok(()) }
     }
 
     async fn query_event(&self, event: SaleId, query: GetTransfers) -> Answer<Vec<(EventOrder, Transfer)>> {

@@ -159,6 +159,8 @@ async fn add_to_book(
     let (mut transfers, unread_events) = book.other_transfers(event).await;
     if let Some(event) = event {
         transfers.extend(book.transfers_in(event).await?);
+    } else if transfers.is_empty() && unread_events.is_empty() {
+        book.check_is_meant()?;
     }
     let before = Arc::new(transfers);
     let (found, mut lines, reading) = read(&book, event, &options, file, &before).await?;
@@ -364,7 +366,9 @@ fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'st
             (RecordedByHand, "staff may have recorded it. Check that this is the same money")
         }
         Reason::Duplicate => (Ambiguous, "it may repeat a recorded booking. Count it only if it is a second payment"),
-        Reason::Returned | Reason::Debit => (Returned, "money went back. No order changes until you record that"),
+        Reason::Returned | Reason::Debit => {
+            (Returned, "money went back. Tickets that it paid for are suspended until you decide")
+        }
         Reason::Refused => (Unreadable, "not recorded: the order cannot take it"),
     }
 }
