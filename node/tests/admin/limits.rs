@@ -132,7 +132,7 @@ fn program_at_a_real_door_needs_a_numbers_letters() {
 }
 
 #[test]
-fn statement_without_an_organiser_is_not_filed_in_an_unused_book() {
+fn statement_needs_an_organiser_if_there_are_several_books() {
     let node = TestNode::start();
     for organiser in ["", "&organiser=Opera"] {
         node.post(&format!("/v1/events?name=Night&dedupe=true{organiser}"), HALL);
@@ -140,4 +140,7 @@ fn statement_without_an_organiser_is_not_filed_in_an_unused_book() {
     let statement = "Date,Amount,Currency,Reference\n2026-09-01,10.00,EUR,Tickets\n";
     let refused = node.call("POST", "/v1/bank/statements", statement);
     assert!(refused.status == 400 && refused.text().contains("name the organiser"), "{}", refused.text());
+    node.post("/v1/bank/statements?organiser=&currency=EUR", statement);
+    let open = |organiser: &str| node.get(&format!("/v1/bank/bookings?organiser={organiser}"))["open"].clone();
+    assert_eq!([open(""), open("Opera")], [1, 0]);
 }

@@ -54,10 +54,12 @@ export const stepKey = (key, step) =>
  * @template {string} P
  * @param {P} path
  * @param {Http.Query<P>} parameters
+ * @param {string[]} [mayBeEmpty] The parameters for which the empty text is a value.
  * @returns {P} It has the same route.
  */
-export function withQuery(path, parameters) {
-  const given = Object.entries(parameters).filter(([, value]) => value != null && value !== "");
+export function withQuery(path, parameters, mayBeEmpty = []) {
+  const stated = Object.entries(parameters).filter(([, value]) => value != null);
+  const given = stated.filter(([name, value]) => value !== "" || mayBeEmpty.includes(name));
   const query = new URLSearchParams(given.map(([name, value]) => [name, String(value)])).toString();
   return /** @type {P} */ (query ? `${path}?${query}` : path);
 }

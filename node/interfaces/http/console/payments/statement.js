@@ -97,7 +97,7 @@ export function openUploadDialog(page, organiser) {
     const [query, body] = [{ ...options, mapping: step.query() }, file.files?.[0] ?? ""];
     return organiser === undefined
       ? send("POST", withQuery(`${page.path}/bank-transfers/statement`, { ...query, all_events: true }), body, key)
-      : send("POST", withQuery("/v1/bank/statements", { ...query, organiser }), body, key);
+      : send("POST", withQuery("/v1/bank/statements", { ...query, organiser }, ["organiser"]), body, key);
   }
 
   async function preview() {

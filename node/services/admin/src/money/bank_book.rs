@@ -47,10 +47,6 @@ pub(super) struct Book<'a> {
     pub is_stored: bool,
 }
 
-fn organiser_required() -> Problem {
-    Problem::bad_request("organiser: name the organiser whose events use this bank account")
-}
-
 pub(super) fn decimals(currency: &str) -> u32 {
     onsale_units::currency::exponent(currency).unwrap_or(2)
 }
@@ -79,20 +75,16 @@ impl<'a> Book<'a> {
         Ok(Book { admin, organiser: admin.event_entry(event_id)?.organiser, is_stored: !is_test })
     }
 
-    /// Opens the book of the named organiser, of the events that have none, or of the only one.
+    /// Opens the book of the named organiser, or else the only one. The empty name stands for the events that have none.
     pub fn of_organiser(admin: &'a Admin, name: Option<String>, caller: &Operator) -> Answer<Self> {
         let mut all = organisers(admin, caller);
         let organiser = match crate::organiser(name, caller)? {
             Some(name) => all.take(&name),
-            None => all.pop_first().filter(|it| it.is_empty() || all.is_empty()),
+            None => all.pop_first().filter(|_| all.is_empty()),
         };
-        Ok(Book { admin, organiser: organiser.ok_or_else(organiser_required)?, is_stored: true })
-    }
-
-    /// Call it for a book without transfers. If it was opened by leaving out the name, an organiser's was meant.
-    pub fn check_is_meant(&self) -> Result<(), Problem> {
-        let has_others = events_by_organiser(&self.admin.map()).len() > 1;
-        if self.organiser.is_empty() && has_others { Err(organiser_required()) } else { Ok(()) }
+        let reason = "organiser: name the organiser whose events use this bank account. For events without one, give an \
+                      empty name";
+        Ok(Book { admin, organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?, is_stored: true })
     }
 
     async fn query_event(&self, event: SaleId, query: GetTransfers) -> Answer<Vec<(EventOrder, Transfer)>> {

@@ -94,7 +94,7 @@ pub struct StatementOptions {
     pub account: Option<String>,
     /// The meaning of columns and values, as JSON. It is saved for the next file with these headings.
     pub mapping: Option<String>,
-    /// For an upload without an event. Defaults to the key's organiser, or the only one.
+    /// For an upload without an event. Defaults to the key's organiser, or the only one. Empty for events without one.
     pub organiser: Option<String>,
     /// For an upload to an event: also pays the orders of its organiser's other events.
     #[serde(default)]
@@ -159,8 +159,6 @@ async fn add_to_book(
     let (mut transfers, unread_events) = book.other_transfers(event).await;
     if let Some(event) = event {
         transfers.extend(book.transfers_in(event).await?);
-    } else if transfers.is_empty() && unread_events.is_empty() {
-        book.check_is_meant()?;
     }
     let before = Arc::new(transfers);
     let (found, mut lines, reading) = read(&book, event, &options, file, &before).await?;
