@@ -291,6 +291,22 @@ fn unlimited_personal_code_is_listed_with_its_fix() {
 }
 
 #[test]
+fn reuse_of_codes_is_an_audited_choice() {
+    let node = TestNode::start();
+    let event = format!("/v1/events/{}", create(&node, now_ms() + HOUR_MS));
+    let rule = "[[rule]]\nid = 'guests'\nkind = 'percent'\noff = 50\ncodes = ['ONCE']\nuses_per_code = 1\n";
+    node.put(&format!("{event}/prices"), &format!("{PRICES}{rule}"));
+    node.post(&format!("{event}/copy"), r#"{"name": "Again", "allow_reuse": true}"#);
+    node.put(&format!("{event}/codes/shared"), r#"{"rule": "guests", "scope": "organiser"}"#);
+    node.put(&format!("{event}/codes/shared"), r#"{"rule": "guests", "scope": "event", "allow_reuse": true}"#);
+    until("the audit log names the choices", || {
+        let log = node.get("/v1/audit").to_string();
+        let is_named = |choice| log.contains(&format!("unsafe choice: {choice}"));
+        (is_named("single-use codes work again") && is_named("used codes may work again")).then_some(())
+    });
+}
+
+#[test]
 fn promo_code_must_differ_from_the_ids_of_ticket_types() {
     let list =
         "currency = 'EUR'\ntype = { id = 'press', codes = 'PRESS' }\nprices = { Front = 0, Middle = 0, Back = 0 }";

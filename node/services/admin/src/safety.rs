@@ -70,7 +70,7 @@ impl Admin {
     }
 
     /// Makes a change whose audit record names the unsafe `choices` in it, if there are any.
-    pub(crate) async fn choose_unsafely<T>(&self, organiser: &str, choices: &[&str], change: BoxFuture<'_, T>) -> T {
+    pub async fn choose_unsafely<T>(&self, organiser: &str, choices: &[&str], change: BoxFuture<'_, T>) -> T {
         if choices.is_empty() {
             return change.await;
         }

@@ -25,11 +25,13 @@ impl Job {
     /// Every step derives its key from the request's, so a retry finishes the same copy and undoes no later edit.
     pub(super) async fn copy_event(self, copy: CopyEvent) -> Answer<CopiedEvent> {
         let (admin, key) = (&self.app.admin, self.key);
+        let choices = Vec::from_iter(copy.allow_reuse.then_some("single-use codes work again in a copy"));
         let (source, start_ms) = admin.source_of_copy(&self.caller, self.event_id, key, copy).boxed().await?;
         let event_id = Admin::event_id_for(key);
         // On a retry, this checks that the event is this request's copy.
         self.create_event(&source, start_ms, key).await?;
-        let mut set_up = self.set_up(&source, event_id, start_ms, false, key).boxed().await;
+        let set_up = self.set_up(&source, event_id, start_ms, false, key).boxed();
+        let mut set_up = admin.choose_unsafely(&source.summary.entry.organiser, &choices, set_up).await;
         if let Err(Refusal::Problem(problem)) = &mut set_up {
             problem.in_the_way.insert("copy_id".into(), event_id.to_string());
         }

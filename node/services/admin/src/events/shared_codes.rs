@@ -89,7 +89,7 @@ impl Admin {
 
         self.update_offer_events(&organiser, &overview).await?;
         if old.is_none_or(|old| old.terms != terms) {
-            self.run_for_organiser(&organiser, key, Service::ShareOffer { offer, terms }).await?;
+            self.change_offer(&organiser, key, request, Service::ShareOffer { offer, terms }).await?;
         }
         self.await_offers(event_id, None).await?;
         // The event's generated and imported codes now belong to the offer.
@@ -137,8 +137,21 @@ impl Admin {
             let codes = Arc::unwrap_or_clone(codes);
             self.run_service(event_id, step(key, 2), Service::AddCodes { target, codes }).await?;
         }
-        self.run_for_organiser(&organiser, key, Service::EndOffer { offer }).await?;
+        self.change_offer(&organiser, key, request, Service::EndOffer { offer }).await?;
         self.await_offer_end(event_id, offer).await
+    }
+
+    async fn change_offer(
+        &self,
+        organiser: &str,
+        key: IdempotencyKey,
+        request: &ShareCodes,
+        command: Service,
+    ) -> Answer<()> {
+        let choices = Vec::from_iter(request.allow_reuse.then_some("used codes may work again"));
+        let change = Box::pin(self.run_for_organiser(organiser, key, command));
+        self.choose_unsafely(organiser, &choices, change).await?;
+        Ok(())
     }
 
     /// Returns the offer that keeps a target's generated and imported codes, or `None` if the event does.
