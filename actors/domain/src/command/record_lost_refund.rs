@@ -14,6 +14,7 @@ use crate::orders::{ChargeDisposition, ChargeName, LostRefund, Payment, TicketMa
 use crate::outcome::SeatRuns;
 use crate::rejection::Rejection;
 use crate::sale::Sale;
+use crate::season::Season;
 
 impl Sale {
     pub(super) fn record_lost_refund(
@@ -45,12 +46,17 @@ impl Sale {
 
         let paying = self.charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
         let refundable = self.payment(order).map_or(0, Payment::refundable);
-        let (tickets, returned) = if paying.is_some_and(|it| (1..refundable).contains(&it.advance())) {
+        let is_partial = paying.is_some_and(|it| (1..refundable).contains(&it.advance()));
+        let (tickets, returned) = if is_partial {
             self.repeat_lost_return(order, amount, changes)
         } else {
             (TicketMatch::Certain, SeatRuns::default())
         };
         self.change_charge(order, index, |charge| charge.note_lost_refund(LostRefund { number, tickets }));
+        if is_partial && self.season(order).is_some_and(Season::is_returned) {
+            // The advance waits to offset the refunds that the dates are about to report.
+            return Ok(returned);
+        }
         let ended = self.assign_advance(order, index, changes)?;
         Ok(if ended.as_slice().is_empty() { returned } else { ended })
     }

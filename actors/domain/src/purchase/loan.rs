@@ -25,7 +25,7 @@ impl Sale {
     }
 
     /// Returns the loans of a payment or a share, each with its order.
-    pub(super) fn loans_from(&self, source: FundSource) -> Vec<(OrderId, Loan)> {
+    pub(crate) fn loans_from(&self, source: FundSource) -> Vec<(OrderId, Loan)> {
         let orders = match source {
             FundSource::Payment { order } => self.orders_funded_by(order),
             _ => self.share_holders(source),

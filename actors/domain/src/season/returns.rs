@@ -3,7 +3,7 @@
 //! A cancellation ends the season ticket together with its payment. After a return, the money that is kept can still be
 //! refunded or disputed. So the record stays sold, and each event reports its share as it does after a refund by staff.
 
-use super::{Season, SeasonStatus};
+use super::{Season, SeasonStatus, Stage};
 use crate::after_sale::ReversalReason;
 use crate::change::Change;
 use crate::ids::OrderId;
@@ -27,6 +27,22 @@ impl Sale {
 
         self.put_season(order, Season { is_return: true, ..season.pinned_for(round, self.now_ms) });
         Ok(())
+    }
+
+    /// Decides a return in the first event as of `at_ms`. Its refund has been paid, so no event may refuse.
+    pub(crate) fn force_return(
+        &mut self,
+        order: OrderId,
+        season: Season,
+        at_ms: u64,
+        changes: &mut Vec<Change>,
+    ) -> Option<SeatRuns> {
+        let round = season.round.checked_add(1)?;
+        let mut season = Season { is_return: true, ..season.pinned_for(round, self.now_ms) };
+        let seats = self.return_part((order, &mut season), at_ms, changes);
+        season.stage = Stage::Decided;
+        self.put_season(order, season);
+        Some(seats)
     }
 
     /// Takes back a part under the tiers that applied at `at_ms`, and records its share in `season`.

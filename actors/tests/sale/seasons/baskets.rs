@@ -10,7 +10,7 @@ use onsale_domain::policy::{BankAccount, BankTransferPolicy, Policy};
 use onsale_domain::price::{List, ShortString};
 use onsale_domain::protocol::DECIDE_WITHIN_MS;
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{ChargeName, DisputeStage, Feature, Money, Payment, PriceList};
+use onsale_domain::{ChargeName, DisputeStage, Feature, Money, Payment, PriceList, TicketMatch};
 use onsale_proto::channel::v1::PaymentState;
 
 use super::crashes_at;
@@ -118,6 +118,31 @@ fn each_part_is_cancelled_alone_for_its_share() {
             assert_eq!(due(&sim), 0);
             assert!(sim.orders()[event + 1..].iter().all(|it| *it == Some(Paid)));
         }
+    }
+}
+
+#[test]
+fn lost_refund_ends_tickets_only_if_its_amount_points_to_one_event() {
+    use TicketMatch::{Certain, Guessed};
+    for (totals, amount, tickets, expected) in [
+        ([1_000, 3_000, 0], 3_000, [2, 0, 2], Certain),
+        ([3_000, 1_000, 0], 3_000, [0, 2, 2], Certain),
+        ([3_000, 1_000, 0], 1_500, [1, 2, 2], Guessed),
+        ([1_400, 2_600, 0], 1_400, [0, 2, 2], Guessed),
+        ([0, 1_400, 2_600], 1_400, [2, 0, 2], Guessed),
+        // Either event could have refunded these.
+        ([2_000, 2_000, 0], 2_000, [2; EVENTS], TicketMatch::None),
+        ([1_400, 2_600, 0], 700, [2; EVENTS], TicketMatch::None),
+        // The first event does not know the second one's tickets.
+        ([1_400, 2_600, 0], 1_300, [2; EVENTS], TicketMatch::None),
+    ] {
+        let mut sim = started(totals, "sandbox");
+        sim.charge(TOTAL, &[]);
+        sim.finish();
+        assert_eq!(sim.report_lost_refund(0, amount), Some(expected), "{totals:?} {amount}");
+        assert_eq!(sim.settle_refunds(), [0; 0], "{totals:?} {amount}");
+        let left = Vec::from_iter(sim.sales.iter().map(|sale| sale.tickets(ORDER).map_or(0, |it| it.len())));
+        assert_eq!(left, tickets, "{totals:?} {amount}");
     }
 }
 

@@ -14,7 +14,7 @@ use onsale_domain::order::OrderState::{Cancelled, Paid};
 use onsale_domain::price::ShortString;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale};
+use onsale_domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale, TicketMatch};
 use onsale_proto::channel::v1::PaymentState;
 
 use super::simulation::{Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment};
@@ -78,6 +78,14 @@ impl Simulation {
             };
             self.apply_ok(0, command);
         }
+    }
+
+    /// Records a refund that only the provider knows. Returns how it was matched, unless it had been requested again.
+    pub(super) fn report_lost_refund(&mut self, number: u16, amount: i64) -> Option<TicketMatch> {
+        for _ in 0..2 {
+            self.apply_ok(0, Service::RecordLostRefund { order: ORDER, charge: charge_name(), number, amount });
+        }
+        self.sales[0].payment(ORDER).unwrap().charges[0].lost_refund(number).map(|it| it.tickets)
     }
 
     pub(super) fn payment_state(&self) -> PaymentState {

@@ -6,7 +6,7 @@ use onsale_domain::command::Service;
 use onsale_domain::order::OrderState::{Cancelled, Paid};
 use onsale_domain::policy::{Policy, RefundTier, ReturnPolicy};
 use onsale_domain::rejection::Rejection;
-use onsale_domain::{Charge, Dispute, DisputeStage, Feature};
+use onsale_domain::{Charge, Dispute, DisputeStage, Feature, TicketMatch};
 
 use super::paid::{TOTAL, awaiting_payment, charge_name, dispute};
 use super::simulation::{EVENTS, ORDER, START_MS, Simulation};
@@ -81,4 +81,41 @@ fn partial_chargeback_leaves_a_season_ticket_valid_and_comes_off_its_refund() {
     sim.finish();
     // The second date refunds 16.00, of which the buyer already has 5.00.
     assert_eq!(owed(&sim), 1_100);
+}
+
+#[test]
+fn lost_return_ends_every_date_and_is_not_refunded_again() {
+    // The second date's refund is found before or after that date has asked for it again.
+    for is_found_late in [false, true] {
+        let mut sim = paid_with_tiers();
+        assert_eq!(sim.report_lost_refund(0, 1_600), Some(TicketMatch::Guessed));
+        if is_found_late {
+            sim.finish();
+            assert_eq!(owed(&sim), 1_600);
+        }
+        assert_ne!(sim.report_lost_refund(1, 1_600), Some(TicketMatch::None));
+        sim.finish();
+        assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
+        assert_eq!((owed(&sim), sim.season().is_idle()), (0, true));
+        assert_eq!(sim.sales[0].payment(ORDER).unwrap().charges[0].refunded(), 3_200);
+    }
+}
+
+#[test]
+fn no_date_can_refuse_a_lost_return() {
+    let mut sim = paid_with_tiers();
+    sim.apply_ok(1, scan());
+    assert_eq!(sim.report_lost_refund(0, 1_600), Some(TicketMatch::Guessed));
+    sim.finish();
+    assert_eq!(sim.orders(), [Some(Cancelled); EVENTS]);
+}
+
+#[test]
+fn lost_refund_that_may_be_for_any_date_is_left_to_staff() {
+    for amount in [700, 1_000, 2_000] {
+        let mut sim = paid_with_tiers();
+        assert_eq!(sim.report_lost_refund(0, amount), Some(TicketMatch::None));
+        sim.finish();
+        assert_eq!(sim.orders(), [Some(Paid); EVENTS]);
+    }
 }

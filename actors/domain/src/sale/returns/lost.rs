@@ -3,6 +3,9 @@
 //! It prices every choice of tickets as a return by the buyer and as a refund by staff, and ends the choice that costs
 //! that amount. If none does, it ends the tickets that the amount covers, so that no buyer keeps a ticket together with
 //! its price.
+//!
+//! Of a payment for several events, this one knows only the others' totals. Ending another event's tickets by mistake
+//! would lock the buyer out, so an amount that may as well be another event's is left to staff.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,8 +16,10 @@ use crate::ids::OrderId;
 use crate::orders::{Charge, Payment, TicketMatch};
 use crate::outcome::SeatRuns;
 use crate::price::sum;
+use crate::purchase::SourceStatus;
 use crate::sale::Sale;
 use crate::sale::postings::withdraw_funds;
+use crate::season::{Season, SeasonStatus};
 
 /// The most choices of one order's tickets that are priced at once.
 const CHOICES_MAX: usize = 256;
@@ -45,7 +50,6 @@ struct Candidate {
 
 impl Sale {
     /// Ends the tickets that a lost partial refund of `amount` was for, which uses up the advance on the paying charge.
-    /// A payment for several events is left alone, because this one does not know the others' tickets.
     pub(crate) fn repeat_lost_return(
         &mut self,
         payment: OrderId,
@@ -54,11 +58,17 @@ impl Sale {
     ) -> (TicketMatch, SeatRuns) {
         let (mut result, mut seats) = (TicketMatch::None, SeatRuns::default());
         let source = FundSource::Payment { order: payment };
-        if self.season(payment).is_some() || self.parked(payment).is_some() || self.lent(source) > 0 {
+        if self.parked(payment).is_some() {
             return (result, seats);
         }
+        if let Some(season) = self.season(payment).cloned() {
+            return self.repeat_season_return(payment, season, changes).unwrap_or((result, seats));
+        }
+        if self.lent(source) > 0 {
+            return self.repeat_shared_return(payment, changes).unwrap_or((result, seats));
+        }
         for _ in 0..ROUNDS_MAX {
-            let advance = self.payment(payment).and_then(Payment::paying_charge).map_or(0, Charge::advance);
+            let advance = self.paying_advance(payment);
             if advance <= 0 {
                 break;
             }
@@ -70,6 +80,63 @@ impl Sale {
             seats = self.refund(plan, changes);
         }
         (result, seats)
+    }
+
+    fn paying_advance(&self, payment: OrderId) -> i64 {
+        self.payment(payment).and_then(Payment::paying_charge).map_or(0, Charge::advance)
+    }
+
+    /// Repeats the return of a season ticket, which refunds each date separately. This date's refund proves it if the
+    /// tiers have kept something, because staff refund in full and a buyer cannot return one date under its tiers.
+    fn repeat_season_return(
+        &mut self,
+        order: OrderId,
+        season: Season,
+        changes: &mut Vec<Change>,
+    ) -> Option<(TicketMatch, SeatRuns)> {
+        if season.is_returned() {
+            return Some((TicketMatch::Certain, SeatRuns::default()));
+        }
+        let advance = self.paying_advance(order);
+        let is_at_rest = season.standing == SeasonStatus::Sold && season.is_revocable();
+        if !is_at_rest || season.kept.iter().any(|(_, share)| may_be_tickets_of(*share, advance)) {
+            return None;
+        }
+        let all = self.check_take_back(order, &[]).ok()?;
+        let at_ms = self.return_times(&all).into_iter().find(|at_ms| {
+            let plan = self.check_return(order, &[], season.terms.partner, *at_ms);
+            plan.is_ok_and(|it| it.retained() > 0 && it.refund() == advance)
+        })?;
+        Some((TicketMatch::Guessed, self.force_return(order, season, at_ms, changes)?))
+    }
+
+    /// Repeats a return from a basket or an exchange, if its amount points to one event.
+    fn repeat_shared_return(&mut self, payment: OrderId, changes: &mut Vec<Change>) -> Option<(TicketMatch, SeatRuns)> {
+        let advance = self.paying_advance(payment);
+        let mut loans = self.loans_from(FundSource::Payment { order: payment });
+        loans.retain(|(_, loan)| loan.left >= advance);
+        let mut own = self.candidates(payment);
+        own.retain(|it| it.amount == advance);
+        let fitting = Vec::from_iter(loans.iter().copied().filter(|(_, loan)| may_be_tickets_of(loan.left, advance)));
+        let grade = |is_certain: bool| if is_certain { TicketMatch::Certain } else { TicketMatch::Guessed };
+        match *fitting.as_slice() {
+            [] => {
+                // While another event has enough money too, only the price of a whole order is evidence.
+                own.retain(|it| loans.is_empty() || (it.is_in_full && it.plan.remaining.is_empty()));
+                let (plan, is_certain) = choose(own, advance, None)?;
+                Some((grade(is_certain && loans.is_empty()), self.refund(plan, changes)))
+            }
+            [(order, loan)]
+                if own.is_empty()
+                    && loan.left == advance
+                    && loan.claim.limit >= advance
+                    && loan.claim.status == SourceStatus::Undisputed =>
+            {
+                self.recall_from(order, loan.borrower);
+                Some((grade(loans.len() == 1), SeatRuns::default()))
+            }
+            _ => None,
+        }
     }
 
     fn candidates(&self, payment: OrderId) -> Vec<Candidate> {
@@ -146,6 +213,11 @@ impl Sale {
         repaid.extend(money.premium.map(|premium| Fund { amount: plan.premium, ..premium.fund }));
         sum(repaid.iter().filter(|it| it.source == FundSource::Payment { order: payment }).map(|it| it.amount))
     }
+}
+
+/// Returns whether an amount is all of an event's `share`, or could be the price of one of several equal tickets.
+fn may_be_tickets_of(share: i64, amount: i64) -> bool {
+    share > 0 && share.checked_rem(amount) == Some(0)
 }
 
 /// Picks the return that explains an advance best, and says whether it is the only one that does. The `whole` refund
