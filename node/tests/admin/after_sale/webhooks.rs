@@ -134,10 +134,25 @@ fn every_message_arrives_despite_receiver_failures() {
     sale.block_on(sale.shop.buy(1));
     until("the message is retried", || (receiver.lock().unwrap().attempts > 1).then_some(()));
     receiver.lock().unwrap().status = 410;
-    until("the webhook is disabled", || {
-        webhook_status(&sale)["last_trouble"].as_str()?.contains("breakers close post:orders").then_some(())
-    });
-    receiver.lock().unwrap().status = 200;
+    let is_disabled = |sale: &TestSale| {
+        webhook_status(sale)["last_trouble"].as_str()?.contains("breakers close post:orders").then_some(())
+    };
+    until("the webhook is disabled", || is_disabled(&sale));
+    // It stays disabled when all nodes restart.
+    for node in 0..3 {
+        until("every node knows that", || {
+            let listed = sale.run(node, "ctl --json breakers list", "").stdout;
+            String::from_utf8_lossy(&listed).contains("held-open").then_some(())
+        });
+    }
+    (0..3).for_each(|node| sale.local.kill(node));
+    *receiver.lock().unwrap() = Receiver { status: 200, ..Receiver::default() };
+    (0..3).for_each(|node| sale.local.restart(node).unwrap());
+    for node in 0..3 {
+        sale.local.wait_ready(node, std::time::Duration::from_secs(60)).unwrap();
+    }
+    until("the webhook is still disabled", || is_disabled(&sale));
+    assert_eq!(receiver.lock().unwrap().attempts, 0);
     sale.ctl("breakers close post:orders");
     drain(&sale, 200);
     assert_eq!(received().len(), 1);

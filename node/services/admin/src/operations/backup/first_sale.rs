@@ -6,6 +6,7 @@
 use onsale_api::backup::BackupStatus;
 use onsale_api::operation::Answer;
 use onsale_domain::command::{Command, Service};
+use onsale_engine::providers::Providers;
 use onsale_engine::shops::is_public;
 use onsale_proto::log::v1::SalesClearance;
 use onsale_proto::log::v1::map_change::Change;
@@ -25,18 +26,20 @@ pub(super) fn obstacle(status: &BackupStatus) -> Option<Message> {
     }
 }
 
+/// The built-in HTTPS always serves a shop. If only the console is public, nothing but the counter can sell, and a
+/// missing backup is just a problem.
+fn sells_in_public(providers: &Providers, console_url: &str) -> bool {
+    providers.has_any_public_shop() || providers.has_remote_partners() && is_public(console_url)
+}
+
 impl Admin {
     /// Returns whether other people reach this installation, as opposed to a trial on loopback.
     pub(crate) fn has_public_url(&self) -> bool {
         is_public(self.public_url()) || self.providers().has_any_public_shop()
     }
 
-    /// The built-in HTTPS always serves a shop. If only the console is public, nothing but the counter can sell, and a
-    /// missing backup is just a problem.
     pub(super) fn guards_first_sale(&self) -> bool {
-        let providers = self.providers();
-        !self.map().has_cleared_sales()
-            && (providers.has_any_public_shop() || providers.has_remote_partners() && is_public(self.public_url()))
+        !self.map().has_cleared_sales() && sells_in_public(self.providers(), self.public_url())
     }
 
     pub(crate) async fn sales_await_backup(&self) -> bool {
@@ -86,6 +89,16 @@ impl Admin {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn public_console_is_guarded_once_partners_can_reach_the_node() {
+        let (public, local) = ("https://office.tickets.invalid", "http://127.0.0.1:7200");
+        let partners = |are_remote| Providers::default().for_partners(are_remote);
+        assert!(sells_in_public(&partners(true), public));
+        assert!(!sells_in_public(&partners(false), public));
+        assert!(!sells_in_public(&partners(true), local));
+        assert!(sells_in_public(&partners(false).for_shop("https://tickets.invalid", false), local));
+    }
 
     #[test]
     fn only_a_working_backup_elsewhere_with_a_recovery_file_is_enough() {
