@@ -1,17 +1,28 @@
-//! `AdmitLostHold`: exempts one request from the rule on who may sell. It precedes the hold of a reinstated order,
-//! whose partner may have been excluded since the sale.
+//! `AdmitLostHold`: exempts one request from the rule on who may sell, and from the end of online sales while the
+//! counter still sells. It precedes the hold of a reinstated order, which may have been sold before either applied.
 
 use std::sync::Arc;
 
 use super::service::{SeatsResult, no_seats};
-use crate::sale::Sale;
+use crate::ids::IdempotencyKey;
+use crate::sale::{Sale, SaleAction};
 
 impl Sale {
     pub(super) fn admit_lost_hold(&mut self, hold_key: u128) -> SeatsResult {
-        if let Some(sellers) = &mut self.extensions.sellers {
+        if self.extensions.sellers.is_some() || self.counter_only_ms().is_some() {
             self.changing = true;
-            Arc::make_mut(sellers).lost_hold_key = Some(hold_key);
+            // The default admits every partner.
+            Arc::make_mut(self.extensions.sellers.get_or_insert_default()).lost_hold_key = Some(hold_key);
         }
         no_seats()
+    }
+
+    /// Returns what the sales guard takes the `PlaceHold` with this key for.
+    #[inline]
+    pub(crate) fn hold_action(&self, key: IdempotencyKey) -> SaleAction {
+        match &self.extensions.sellers {
+            Some(sellers) if sellers.lost_hold_key == Some(key.0) => SaleAction::Counter,
+            _ => SaleAction::Purchase,
+        }
     }
 }

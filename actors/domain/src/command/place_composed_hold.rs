@@ -12,7 +12,7 @@ use crate::change::Change;
 use crate::features::Feature;
 use crate::outcome::Done;
 use crate::rejection::Rejection;
-use crate::sale::{Sale, SaleAction};
+use crate::sale::Sale;
 use crate::seating::{LimitUsage, PickedTickets, SaleContext, Terms};
 
 impl Sale {
@@ -42,7 +42,7 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         now_ms: u64,
     ) -> Result<(Terms, PickedTickets), Rejection> {
-        self.check_on_sale(SaleAction::Purchase, [], now_ms)?;
+        self.check_on_sale(self.hold_action(request.key), [], now_ms)?;
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
         if terms.seats > 0 || !self.is_linked_hold(cmd.hold) {

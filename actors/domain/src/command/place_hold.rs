@@ -23,7 +23,7 @@ use crate::orders::{NewPrice, PriceQuery};
 use crate::outcome::{Done, SeatRuns};
 use crate::price::{PriceLocation, PurchaseOptions, TICKETS_MAX};
 use crate::rejection::Rejection;
-use crate::sale::{Sale, SaleAction};
+use crate::sale::Sale;
 use crate::seating::{ClosedCategories, LimitUsage, Picked, Seating, Terms};
 use crate::venue::SectionPlan;
 
@@ -42,7 +42,9 @@ impl Sale {
         }
         // If admission has ended for some sections or ticket types, keep those out of the hold.
         if self.may_lack_entry(self.now_ms) {
-            return self.with_open_entry(cmd, self.now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
+            let (action, now_ms) = (self.hold_action(request.key), self.now_ms);
+            return self
+                .with_open_entry_for(action, cmd, now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
         }
         self.pick_and_hold(request, cmd, changes)
     }
@@ -221,7 +223,7 @@ impl Sale {
 
     /// Runs all checks that do not depend on seat availability.
     pub(crate) fn check_place_hold(&mut self, request: &Request<'_>, cmd: &PlaceHold<'_>) -> Result<Terms, Rejection> {
-        self.check_on_sale(SaleAction::Purchase, [], self.now_ms)?;
+        self.check_on_sale(self.hold_action(request.key), [], self.now_ms)?;
         if cmd.options.is_some_and(|options| options.trip.is_some()) {
             return Err(Rejection::TripInvalid);
         }

@@ -23,7 +23,7 @@ use crate::sale::Sale;
 pub(crate) enum SaleAction {
     /// Takes available places: a hold, an exchange for named seats, or a late payment.
     Purchase,
-    /// A purchase at the counter, or the lease of an offline box office. Both serve latecomers.
+    /// A purchase at the counter, the lease of an offline box office, or a reinstated order. All outlast online sales.
     Counter,
     /// A purchase of complimentary tickets or house seats, which is also possible before the sale opens.
     House,

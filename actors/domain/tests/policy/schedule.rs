@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use onsale_domain::Sale;
 use onsale_domain::check_in::EntryRule;
-use onsale_domain::command::{CategoryChoice, Command, CounterCart, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId};
+use onsale_domain::command::{CategoryChoice, Command, CounterCart, HoldLine, PlaceHold, Request, Service};
+use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey};
 use onsale_domain::policy::Policy;
 use onsale_domain::rejection::Phase;
 use onsale_domain::rejection::Rejection::EntryEnded;
@@ -13,7 +13,7 @@ use onsale_domain::rules::SaleRules;
 use onsale_domain::schedule::Schedule;
 use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 
-use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, parse_policy, parse_time};
+use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, START_MS, Shop, parse_policy, parse_time};
 use crate::policy::test_event::TestEvent;
 
 /// Gives section 0, 1 and so on an entry rule that ends at these times. A time of 0 means no end.
@@ -90,6 +90,33 @@ fn only_the_counter_serves_latecomers_if_the_end_is_assumed() {
         let counter = shop.apply(Service::HoldAtCounter { hold: HoldId(902), cart });
         assert_eq!((online.is_ok(), counter.is_ok()), (sells_online, sells_at_counter), "{minutes} {schedule:?}");
         assert_eq!(shop.sale.online_phase_at(shop.now_ms) == Phase::Open, sells_online);
+    }
+}
+
+#[test]
+fn lost_order_gets_its_hold_while_only_the_counter_sells() {
+    const HOUR_MS: u64 = 3_600_000;
+    let schedule =
+        Schedule { starts_at_ms: Some(START_MS), default_duration_ms: Some(3 * HOUR_MS), ..Schedule::default() };
+    for (hours, is_admitted, is_held) in [(1, true, true), (1, false, false), (3, true, false)] {
+        let mut shop = Shop::new("");
+        shop.run(Service::SetSchedule { schedule });
+        shop.now_ms = START_MS + hours * HOUR_MS;
+        let key = IdempotencyKey(u128::from(shop.now_ms) << 80 | 7 << 76 | shop.next_id());
+        shop.run(Service::AdmitLostHold { hold_key: if is_admitted { key.0 } else { 1 } });
+        let command = Command::PlaceHold(PlaceHold {
+            hold: HoldId(901),
+            buyer: BuyerId(1),
+            ttl_ms: 0,
+            lines: &[HoldLine::General { section: 0, quantity: 1 }],
+            seats: &[],
+            sections: &[],
+            token: None,
+            options: None,
+        });
+        let request = Request { partner: PARTNER, channel: ChannelId(1), key, hash: 0, command };
+        let outcome = shop.sale.apply(shop.now_ms, &request, &mut Vec::new());
+        assert_eq!(shop.sale.hold(HoldId(901)).is_some(), is_held, "{hours} {is_admitted} {outcome:?}");
     }
 }
 
