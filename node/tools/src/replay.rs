@@ -8,7 +8,7 @@
 //!                            └► study ─► sentences, assumptions, table ─► text, page
 //! ```
 //!
-//! It needs no node and writes nothing to the backup. `docs/operator/replay.md` is its manual.
+//! It needs no node and writes nothing to the backup. `docs/operator/on-sale-day.md` is its manual.
 
 mod assumptions;
 mod formatting;

@@ -1,4 +1,4 @@
-// Starts the door page, and chooses its screen. `docs/explanation/offline-check-in.md` describes how its parts work
+// Starts the door page, and chooses its screen. `docs/reference/door-devices.md` describes how its parts work
 // together.
 //
 // `device.show` is the chosen event, and `device.access` lists the events and doors that the phone may scan.
