@@ -292,6 +292,13 @@ impl Destination {
     }
 
     pub fn last_error(&self) -> String {
+        if self.breaker.is_disabled() {
+            let name = &self.config.name;
+            return format!(
+                "the receiver answered HTTP 410, which disables the webhook. Run `onsale ctl breakers close \
+                 post:{name}` to send again"
+            );
+        }
         lock(&self.last_error).clone()
     }
 
@@ -303,13 +310,7 @@ impl Destination {
 
     /// Records an open circuit breaker as the last error, unless a failure opened it.
     pub(crate) fn record_open_breaker(&self) {
-        if self.breaker.is_disabled() {
-            let name = &self.config.name;
-            *lock(&self.last_error) = format!(
-                "the receiver answered HTTP 410, which disables the webhook. Run `onsale ctl breakers close \
-                 post:{name}` to send again"
-            );
-        } else if self.breaker.failures() == 0 {
+        if self.breaker.failures() == 0 && !self.breaker.is_disabled() {
             *lock(&self.last_error) = "an operator has opened its circuit breaker".into();
         }
     }
