@@ -159,7 +159,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
                 }
                 let lines = gap::between(event, Some(&sale), last, &cut.facts);
                 let last = last.export();
-                rewind::compare_event(&mut state, &last, undone);
+                rewind::compare_event(&mut state, &last, &stored.layout, undone);
                 rewind::extensions::keep_closed_sections(&mut state, &last.extensions);
                 report.notes.extend(rewind::extensions::rewind(&mut state.extensions, &last.extensions, undone));
                 let mut until_reinstated = UndoneChanges::default();

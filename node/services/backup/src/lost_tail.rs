@@ -90,6 +90,7 @@ impl LostTail {
             id,
             base: base?,
             last: last?,
+            layout: newest.map(|it| it.layout.clone()).unwrap_or_default(),
             has_stayed,
             withdrawals: facts.withdrawals.get(&id).cloned().unwrap_or_default(),
             is_incomplete: groups.any(|group| group.sales.iter().any(|it| it.sale_id == id)),

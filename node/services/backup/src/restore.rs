@@ -246,7 +246,8 @@ fn recovery_record(
         recovery.set_step(RecoveryStep::Reinstating);
         recovery.obstacle = format!("the restore ran with --review. Run `onsale ctl orders reinstate` with {GAP_FILE}");
     }
-    let notes = report.notes.iter().map(|text| {
+    // The report names the event in each line, so it omits the headings that do so in the command's output.
+    let notes = report.notes.iter().filter(|text| !(text.starts_with('"') && text.ends_with(':'))).map(|text| {
         let decision = report.decisions.iter().find(|(_, it)| it == text);
         let needs_action = options.fences && decision.is_some();
         RecoveryNote { sale_id: decision.map_or(0, |(event, _)| *event), text: text.clone(), needs_action }

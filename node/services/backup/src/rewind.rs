@@ -24,6 +24,8 @@ use onsale_domain::state::SaleState;
 use onsale_domain::vault::{Purpose, Terms, VaultHeader, VaultState};
 use onsale_domain::waiting_room::state::RoomState;
 use onsale_domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
+use onsale_plan::names::{SeatRange, seat_names};
+use onsale_proto::channel::v1::SeatMap;
 use onsale_proto::log::v1::AuditSnapshot;
 use prost::Message as _;
 
@@ -33,8 +35,8 @@ use crate::now_ms;
 /// recognises it.
 const AWAITING: &str = "[Paused by a restore until `onsale ctl orders reinstate`] ";
 
-/// Compares an event at the restore point with its last state.
-pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mut UndoneChanges) {
+/// Compares an event at the restore point with its last state. `layout` is the plan with which it was created.
+pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, layout: &[u8], undone: &mut UndoneChanges) {
     let opens_by_itself = opens_by_itself(state);
     let SaleState {
         // Undone, and listed by `extensions::rewind`.
@@ -88,7 +90,7 @@ pub(crate) fn compare_event(state: &mut SaleState, last: &SaleState, undone: &mu
         Phase::Paused | Phase::Announced => undone.needs_pause |= is_changed,
         Phase::Open => undone.record_if_changed("opening", is_changed && !opens_by_itself),
     }
-    compare_blocked_seats(planes, last, undone);
+    compare_blocked_seats(planes, last, layout, undone);
     let [base, later] = [&*purposes, &last.purposes].map(|all| all.iter().filter(|it| it.name != OCCUPIED));
     undone.record_if_changed("purposes of blocked seats", !base.eq(later));
     // Unexpired holds that were placed or extended later are lost, unless a payment brings them back. One that lasts
@@ -347,8 +349,8 @@ pub(crate) fn occupied_seats(state: &SaleState) -> BTreeSet<(u16, u32)> {
 
 /// Lists the seats that were blocked later, in the syntax of `events block`. Sales, and blocks of occupied seats, are
 /// reinstated.
-fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mut UndoneChanges) {
-    let (occupied, mut runs) = (occupied_seats(last), String::new());
+fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, layout: &[u8], undone: &mut UndoneChanges) {
+    let (occupied, mut runs) = (occupied_seats(last), Vec::new());
     for ((base, later), section) in planes.iter().zip(&last.planes).zip(0..=u16::MAX) {
         let (before, seats, held, sold, blocked) = match (base, later) {
             (
@@ -371,10 +373,29 @@ fn compare_blocked_seats(planes: &[SectionPlanes], last: &SaleState, undone: &mu
         let added = (0..*seats).filter(|seat| has(blocked, *seat) && !has(before, *seat));
         let added = Vec::from_iter(added.filter(|seat| !occupied.contains(&(section, *seat))));
         for run in added.chunk_by(|prev, next| prev + 1 == *next) {
-            runs += &format!(" {section}:{}-{}", run[0], run[run.len() - 1]);
+            runs.push(SeatRange { section, first: run[0], count: run.len() as u32 });
         }
     }
-    undone.list_and_pause(&format!("blocked seats{runs}"), !runs.is_empty());
+    if runs.is_empty() {
+        return;
+    }
+    let revised = last.extensions.plan.layout.as_slice();
+    let map = onsale_plan::layout_from_bytes(if revised.is_empty() { layout } else { revised });
+    let map = map.map(|(_, map)| map).unwrap_or_default();
+    undone.list_and_pause(&format!("blocked seats {}", name_seats(&map, &runs)), true);
+}
+
+/// Returns the seats as arguments of a command: by name, or by number if the plan lacks them.
+pub(crate) fn name_seats(map: &SeatMap, runs: &[SeatRange]) -> String {
+    let mut words = Vec::new();
+    for run in runs {
+        let names = seat_names(map, *run);
+        if names.is_empty() {
+            words.push(format!("{}:{}-{}", run.section, run.first, run.first + run.count - 1));
+        }
+        words.extend(names.iter().map(|name| format!("\"{name}\"")));
+    }
+    words.join(" ")
 }
 
 fn opens_by_itself(state: &SaleState) -> bool {

@@ -19,6 +19,7 @@ use anyhow::{Context as _, anyhow, bail};
 use onsale_api::operation::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::recovery::{ContinueRecovery, LastRecovery, RecoveryKind, RecoveryReport};
+use onsale_api::timestamp;
 use onsale_cluster::map::{MapRejection, add_recovery_notes};
 use onsale_cluster::node::MapFailure;
 use onsale_cluster::types::ROOT_GROUP;
@@ -177,7 +178,19 @@ impl Admin {
     }
 
     pub fn last_recovery(&self) -> LastRecovery {
-        LastRecovery { recovery: self.map().recovery.as_deref().map(RecoveryReport::new) }
+        let map = self.map();
+        let mut recovery = map.recovery.as_deref().map(RecoveryReport::new);
+        let describe = |id: u64| {
+            let event = map.sales.get(&id)?;
+            let start = (event.starts_at_ms > 0).then(|| format!(", {}", timestamp::format(event.starts_at_ms)));
+            Some(format!("{:?}{}", event.name, start.unwrap_or_default()))
+        };
+        if let Some(report) = &mut recovery {
+            for line in report.notes.iter_mut().chain(&mut report.decisions) {
+                line.text = name_events(&line.text, describe);
+            }
+        }
+        LastRecovery { recovery }
     }
 
     /// Returns why sales, scans and changes are refused, if they are.
@@ -235,6 +248,19 @@ impl Admin {
     }
 }
 
+/// Follows each `event ID` of a line with the event's description, if it has one.
+fn name_events(text: &str, describe: impl Fn(u64) -> Option<String>) -> String {
+    let mut named = String::new();
+    for part in text.split_inclusive("event ") {
+        let (id, rest) = part.split_at(part.bytes().take_while(u8::is_ascii_digit).count());
+        match id.parse::<u64>().ok().filter(|_| !named.is_empty()).and_then(&describe) {
+            Some(description) => named.extend([id, " (", description.as_str(), ")", rest]),
+            None => named.push_str(part),
+        }
+    }
+    named
+}
+
 fn is_same_step(one: &Recovery, other: &Recovery) -> bool {
     (one.started_at_ms, one.step) == (other.started_at_ms, other.step)
 }
@@ -261,5 +287,16 @@ fn refused(refusal: Refusal) -> anyhow::Error {
     match refusal {
         Refusal::Problem(problem) => problem.into(),
         Refusal::Elsewhere { node, .. } => anyhow!("node {node} has become the leader"),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::name_events;
+
+    #[test]
+    fn known_events_are_named_outside_commands() {
+        let named = name_events("event 7 and event 71: run `events resume 7`", |id| (id == 7).then(|| "Gala".into()));
+        assert_eq!(named, "event 7 (Gala) and event 71: run `events resume 7`");
     }
 }

@@ -29,6 +29,8 @@ pub struct LostChanges {
     pub(super) id: u64,
     pub(super) base: Option<Sale>,
     pub(super) last: Option<Sale>,
+    /// The packed seating plan with which the event was created.
+    pub(super) layout: bytes::Bytes,
     /// The event is in the group whose backup has `last`. That group is behind, so it has acknowledged no more.
     pub(super) has_stayed: bool,
     pub(super) withdrawals: Vec<Service>,
@@ -108,7 +110,7 @@ impl LostChanges {
                     note(format!("event {event}: its lost cancellation was repeated"), false);
                 }
                 let (mut state, last) = (sale.export(), last.export());
-                rewind::compare_event(&mut state, &last, &mut undone);
+                rewind::compare_event(&mut state, &last, &self.layout, &mut undone);
                 rewind::extensions::compare_reinstated(&state.extensions, &last.extensions, &mut undone);
                 undone
                     .list_and_pause("closed sections", state.extensions.plan.statuses != last.extensions.plan.statuses);

@@ -303,6 +303,17 @@ async fn undone_restriction_pauses_the_event() {
     }
 }
 
+#[test]
+fn undone_blocks_have_the_names_of_the_plan() {
+    use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
+    let seats = Vec::from_iter((1..=4).map(|number: u32| Seat { number: number.to_string(), ..Default::default() }));
+    let rows = vec![Row { label: "10".into(), seats }];
+    let sections = vec![Section { name: "Balcony".into(), rows, ..Default::default() }];
+    let runs = [0, 1].map(|section| onsale_plan::names::SeatRange { section, first: 1, count: 3 });
+    let names = crate::rewind::name_seats(&SeatMap { sections, ..Default::default() }, &runs);
+    assert_eq!(names, r#""Balcony/10/2-4" 1:1-3"#);
+}
+
 #[tokio::test]
 async fn scheduled_opening_that_was_removed_later_does_not_happen() {
     // Pausing a draft would reveal it in the shop, so a draft loses its opening time instead.
