@@ -9,7 +9,7 @@ use onsale_domain::ids::OrderId;
 use onsale_domain::payment_records::ChargeRecord;
 use onsale_domain::{ChargeDisposition, ChargeName, Dispute, DisputeStage, Money};
 use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
-use onsale_proto::log::v1::ProviderFindingKind as Kind;
+use onsale_proto::log::v1::{ProviderComparison, ProviderFindingKind as Kind};
 
 use super::{Provider, Providers, WebhookError};
 
@@ -157,6 +157,11 @@ pub fn is_unfinished(charge: &Charge) -> bool {
     states.any(|it| it == RefundState::Pending) || charge.dispute.is_some_and(|it| it.state == DisputeState::Open)
 }
 
+/// Counts the differences that a person must settle. After a guess, the buyer has what they paid for.
+pub fn unsettled_differences(comparison: &ProviderComparison) -> usize {
+    comparison.differences.iter().filter(|it| it.kind() != Kind::GuessedTickets).count()
+}
+
 /// Returns each account that cannot be read, with the cause. One that is switched off may have lost its keys.
 pub fn unread_accounts<'a>(providers: &'a Providers, map: &'a Map) -> impl Iterator<Item = (&'a str, &'a str)> {
     let failing = map.comparisons.values().filter(move |it| {
@@ -168,4 +173,18 @@ pub fn unread_accounts<'a>(providers: &'a Providers, map: &'a Map) -> impl Itera
         !it.failure.is_empty() && is_in_use() && (is_overdue || map.uncompared_rewind_ms(&it.account).is_some())
     });
     failing.filter(move |_| !map.is_copy()).map(|it| (it.account.as_str(), it.failure.as_str()))
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_proto::log::v1::ProviderFinding;
+
+    use super::*;
+
+    #[test]
+    fn guessed_tickets_need_nobody() {
+        let of = |kind: Kind| ProviderFinding { kind: kind.into(), ..ProviderFinding::default() };
+        let differences = vec![of(Kind::GuessedTickets), of(Kind::RefundWithoutTickets)];
+        assert_eq!(unsettled_differences(&ProviderComparison { differences, ..ProviderComparison::default() }), 1);
+    }
 }

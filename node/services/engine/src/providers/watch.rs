@@ -13,7 +13,7 @@ use tokio::time::{Instant, sleep};
 
 use super::Providers;
 use super::budget::Priority;
-use super::comparison::unread_accounts;
+use super::comparison::{unread_accounts, unsettled_differences};
 use super::unsettled::Work;
 
 const INTERVAL: Duration = Duration::from_millis(250);
@@ -82,7 +82,7 @@ pub fn spawn(
                 gauge.set(providers.unsettled().causes(*work, now).len() as i64);
             }
             let map = cluster.map();
-            differences.set(map.comparisons.values().map(|it| it.differences.len() as i64).sum());
+            differences.set(map.comparisons.values().map(|it| unsettled_differences(it) as i64).sum());
             unread.set(unread_accounts(&providers, &map).count() as i64);
             sleep(INTERVAL).await;
         }

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use onsale_domain::{Payment, Sale};
-use onsale_engine::providers::comparison::unread_accounts;
+use onsale_engine::providers::comparison::{unread_accounts, unsettled_differences};
 use onsale_engine::providers::unsettled::Work;
 use prometheus::proto::MetricFamily;
 use tokio::time::{Instant, timeout};
@@ -31,7 +31,8 @@ impl MoneyProblems {
         }
         let causes = |work| admin.providers().unsettled().causes(work, Instant::now());
         let map = admin.map();
-        let differing = map.comparisons.values().filter(|it| !it.differences.is_empty()).map(|it| it.account.clone());
+        let differing =
+            map.comparisons.values().filter(|it| unsettled_differences(it) > 0).map(|it| it.account.clone());
         let unread = unread_accounts(admin.providers(), &map).map(|(account, cause)| format!("{account} ({cause})"));
         let (differing, unread) = (Vec::from_iter(differing), Vec::from_iter(unread));
         [
