@@ -23,7 +23,7 @@ pub struct PlatformProblem {
     /// fenced, lease_expired, disk_full, master_key, node_down, clock_provisional, clock_wrong, certificate_failing,
     /// shop_cannot_sell, test_account, payments_failing,
     /// payments_unconfirmed, payment_webhooks, refunds_failing, money_unmatched, provider_differences, provider_unread,
-    /// email_failing, sign_in_off,
+    /// email_failing, sign_in_off, webhook_disabled,
     /// backup_behind, transactions_stuck, recovery_waiting, recovery_decisions, discrepancies,
     /// rehearsal_failed, event_clock_ahead, certificate_expiring, disk_low, no_backup,
     /// font_missing, plain_backup, no_recovery_file or backup_untested. Later versions may add kinds.

@@ -138,6 +138,10 @@ fn every_message_arrives_despite_receiver_failures() {
         webhook_status(sale)["last_trouble"].as_str()?.contains("breakers close post:orders").then_some(())
     };
     until("the webhook is disabled", || is_disabled(&sale));
+    until("it is a problem", || {
+        let call = crate::admin::client::ApiCall::new(&sale.local, "GET", "/v1/problems");
+        call.send_to(&sale.local.nodes()[0].http_address).text().contains("webhook_disabled").then_some(())
+    });
     // It stays disabled when all nodes restart.
     for node in 0..3 {
         until("every node knows that", || {

@@ -188,6 +188,10 @@ email-problem_provider_unread-title = A payment account cannot be compared with 
 email-problem_provider_unread-cause = Payments, refunds and disputes whose webhooks were lost stay unnoticed at these accounts: { $subjects }.
 email-problem_provider_unread-remedy = Test the account under Payment accounts, and give its key the missing permission. Onsale tries again every hour, and then catches up.
 
+email-problem_webhook_disabled-title = A webhook is disabled
+email-problem_webhook_disabled-cause = These destinations get no messages, because their receiver answered HTTP 410: { $subjects }.
+email-problem_webhook_disabled-remedy = Repair the receiver, and run `onsale ctl breakers close post:NAME` with the destination's name. Waiting messages are then sent in order.
+
 email-problem_email_failing-title = Emails are not being sent
 email-problem_email_failing-cause = Buyers are not getting their tickets by email, because delivery from { $nodes } fails at these mail servers: { $subjects }.
 email-problem_email_failing-remedy = Send a test email under Settings in the console to see the error, and correct the server or its password. Waiting emails are then sent automatically.

@@ -186,6 +186,10 @@ email-problem_provider_unread-title = 收款账户无法与支付服务商对账
 email-problem_provider_unread-cause = 以下账户中，Webhook 丢失的付款、退款和争议将无法被发现：{ $subjects }。
 email-problem_provider_unread-remedy = 请在“收款账户”中测试该账户，并为其密钥补上缺少的权限。Onsale 每小时重试一次，成功后会补齐对账。
 
+email-problem_webhook_disabled-title = Webhook 已停用
+email-problem_webhook_disabled-cause = 以下目的地收不到消息，因为其接收方返回了 HTTP 410：{ $subjects }。
+email-problem_webhook_disabled-remedy = 请修复接收方，然后运行 `onsale ctl breakers close post:NAME`（NAME 为目的地名称）。之后，待发消息会按顺序发出。
+
 email-problem_email_failing-title = 邮件无法发出
 email-problem_email_failing-cause = 购票人收不到门票邮件，因为{ $nodes } 无法通过以下邮件服务器发信：{ $subjects }。
 email-problem_email_failing-remedy = 请在控制台的“设置”中发送测试邮件以查看错误，并更正服务器或密码。之后，待发邮件会自动发出。

@@ -198,6 +198,12 @@ impl Dispatcher {
         shared.map_or(missing, |it| Ok(Some(it)))
     }
 
+    /// Lists the configured destinations whose receiver has answered HTTP 410.
+    pub(crate) fn disabled_webhooks(&self) -> Vec<String> {
+        let disabled = self.destinations.values().filter(|it| it.breaker.is_disabled());
+        disabled.map(|it| it.config.name.clone()).collect()
+    }
+
     pub(crate) fn resources(&self) -> &Arc<Resources> {
         &self.resources
     }

@@ -67,6 +67,7 @@ kinds! {
     PROVIDER_UNREAD "provider_unread" true,
     EMAIL_FAILING "email_failing" true,
     SIGN_IN_OFF "sign_in_off" true,
+    WEBHOOK_DISABLED "webhook_disabled" true,
     BACKUP_BEHIND "backup_behind" true,
     TRANSACTIONS_STUCK "transactions_stuck" true,
     RECOVERY_DECISIONS "recovery_decisions" true,

@@ -104,6 +104,7 @@ impl Admin {
             (Kind::PAYMENTS_FAILING, self.failing_payment_accounts()),
             (Kind::EMAIL_FAILING, mail_servers),
             (Kind::SIGN_IN_OFF, self.organisers_without_sign_in()),
+            (Kind::WEBHOOK_DISABLED, self.dispatcher().disabled_webhooks()),
             (Kind::REHEARSAL_FAILED, self.failed_rehearsals()),
         ] {
             let subjects = subjects.into_iter().take(SUBJECTS_MAX);
