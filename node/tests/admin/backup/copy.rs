@@ -54,6 +54,11 @@ fn copy_is_marked_and_contacts_nobody() {
         let result = ctl(&copy, &["notifications", "test", "ada@buyer.example", "--destination", destination]);
         assert_err(result, "this is a test copy");
     }
+    let backup = get(&copy, "/v1/backup");
+    assert_eq!((&backup["state"], &backup["needs_recovery_file"]), (&json!("off"), &json!(false)));
+    assert_err(ctl(&copy, &["backup", "test"]), "this is a test copy");
+    let problems = get(&copy, "/v1/problems").to_string();
+    assert!(!problems.contains("no_backup") && !problems.contains("no_recovery_file"), "{problems}");
     assert_eq!((connections.load(Ordering::SeqCst), files.path().read_dir().unwrap().count()), (0, 0));
     assert!(!Path::new(&spare.config.backup.to).exists());
 }

@@ -342,6 +342,7 @@ email-rehearsal_cause-no_dns_answer = A DNS lookup failed: { $value }
 email-rehearsal_cause-sender_unknown = Emails go to a webhook or a directory, so Onsale does not know their sender.
 email-rehearsal_cause-sender_reserved = The sender's domain, { $value }, is local or reserved for examples and tests. It was not looked up.
 email-rehearsal_cause-local_relay = The mail server runs on this machine, so { $value } was not looked up.
+email-rehearsal_cause-test_copy = This is a test copy, which has no backup.
 email-rehearsal_cause-no_backup = No backup is set up.
 email-rehearsal_cause-no_recovery_file = The backup's current recovery file has not been downloaded. A lost server cannot be restored without it.
 email-rehearsal_cause-backup = The backup does not work: { $value }
@@ -419,6 +420,7 @@ email-rehearsal_remedy-no_dns_answer = Rehearse again. If it persists, check the
 email-rehearsal_remedy-sender_unknown = Look for spf=pass, dkim=pass and dmarc=pass in the test email's headers.
 email-rehearsal_remedy-sender_reserved = Send from a domain that you own.
 email-rehearsal_remedy-local_relay = Have the operator set `notifications.dns_servers`, or look for spf=pass, dkim=pass and dmarc=pass in the test email's headers.
+email-rehearsal_remedy-test_copy = Rehearse on the real installation.
 email-rehearsal_remedy-no_backup = Set one up under Backup in the console.
 email-rehearsal_remedy-no_recovery_file = Download it under Backup, and keep it away from the server.
 email-rehearsal_remedy-backup = Correct it under Backup in the console, or in the `backup` settings.

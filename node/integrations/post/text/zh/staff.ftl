@@ -340,6 +340,7 @@ email-rehearsal_cause-no_dns_answer = DNS 查询失败：{ $value }
 email-rehearsal_cause-sender_unknown = 邮件通过 Webhook 或目录发出，Onsale 无法得知发件人。
 email-rehearsal_cause-sender_reserved = 发件域名 { $value } 是本地名称或示例与测试的保留名称，因此未查询。
 email-rehearsal_cause-local_relay = 邮件服务器运行在本机，因此未查询 { $value }。
+email-rehearsal_cause-test_copy = 这是测试副本，没有备份。
 email-rehearsal_cause-no_backup = 尚未设置备份。
 email-rehearsal_cause-no_recovery_file = 尚未下载最新的恢复文件。没有它，服务器丢失后将无法恢复。
 email-rehearsal_cause-backup = 备份无法使用：{ $value }
@@ -417,6 +418,7 @@ email-rehearsal_remedy-no_dns_answer = 请重新演练。如果问题持续，�
 email-rehearsal_remedy-sender_unknown = 请在测试邮件的邮件头中查找 spf=pass、dkim=pass 和 dmarc=pass。
 email-rehearsal_remedy-sender_reserved = 请使用您自己的域名发信。
 email-rehearsal_remedy-local_relay = 请平台运维设置 `notifications.dns_servers`，或在测试邮件的邮件头中查找 spf=pass、dkim=pass 和 dmarc=pass。
+email-rehearsal_remedy-test_copy = 请在正式系统上演练。
 email-rehearsal_remedy-no_backup = 请在控制台的备份页面中设置。
 email-rehearsal_remedy-no_recovery_file = 请在备份页面下载，并保存在服务器以外的地方。
 email-rehearsal_remedy-backup = 请在控制台的备份页面或 `backup` 配置中更正。

@@ -87,13 +87,24 @@ impl Admin {
         self.backup.service.get().cloned()
     }
 
+    /// A test copy has none, even with the original's settings.
     pub(crate) fn has_backup(&self) -> bool {
-        self.backup_in_file().is_some() || self.map().active_backup().is_some()
+        let map = self.map();
+        !map.is_copy() && (self.backup_in_file().is_some() || map.active_backup().is_some())
+    }
+
+    fn refuse_backup_of_copy(&self) -> Answer<()> {
+        if self.map().is_copy() {
+            return Err(conflict(
+                "this is a test copy, which has no backup or recovery file. Use the real installation",
+            ));
+        }
+        Ok(())
     }
 
     /// Returns why the running backup is not encrypted.
     pub(crate) fn backup_plaintext(&self) -> Option<Plaintext> {
-        self.backup.service.get()?.store()?.plaintext()
+        self.backup.service.get().filter(|_| !self.map().is_copy())?.store()?.plaintext()
     }
 
     /// Writes to the running backup and reads it. Returns its location, or `None` if there is no backup.
@@ -122,6 +133,7 @@ impl Admin {
 
     /// Tests settings without storing them, or else the running backup.
     pub async fn test_backup(&self, settings: Option<BackupDestination>) -> Answer<()> {
+        self.refuse_backup_of_copy()?;
         if let Some(settings) = settings {
             return self.tested_backup(settings).await.map(drop);
         }
@@ -130,6 +142,7 @@ impl Admin {
     }
 
     pub async fn put_backup(&self, settings: BackupDestination) -> Answer<BackupStatus> {
+        self.refuse_backup_of_copy()?;
         let (put, change) = self.tested_backup(settings).await?;
         self.store_backup(put, change).await?;
         Ok(self.backup_status().await)

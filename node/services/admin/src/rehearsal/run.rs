@@ -189,6 +189,7 @@ impl Admin {
     async fn backup_verdict(&self) -> Verdict {
         let verdict = match self.probe_backup().await {
             Ok(Some(_)) => require(!self.needs_recovery_file(), failed("no_recovery_file")),
+            Ok(None) if self.map().is_copy() => Err(failed("test_copy").unproven_if(true)),
             Ok(None) => Err(failed("no_backup")),
             Err(failure) => Err(failed("backup").value(&failure.detail)),
         };

@@ -13,8 +13,8 @@ impl Admin {
             let (kind, subject) = (kind.to_owned(), String::new());
             found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
         };
-        // A trial on loopback has nothing to lose.
-        let is_real = self.has_public_url() || !self.parts.settings.has_local_console;
+        // A trial on loopback has nothing to lose, nor has a test copy.
+        let is_real = !self.map().is_copy() && (self.has_public_url() || !self.parts.settings.has_local_console);
         if is_real && (!self.has_backup() || status.is_on_data_disk) {
             add("no_backup_elsewhere", message!("unsafe.no_backup"), message!("unsafe.no_backup_fix"));
         }

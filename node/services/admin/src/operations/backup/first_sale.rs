@@ -39,7 +39,8 @@ impl Admin {
     }
 
     pub(super) fn guards_first_sale(&self) -> bool {
-        !self.map().has_cleared_sales() && sells_in_public(self.providers(), self.public_url())
+        let map = self.map();
+        !map.has_cleared_sales() && !map.is_copy() && sells_in_public(self.providers(), self.public_url())
     }
 
     pub(crate) async fn sales_await_backup(&self) -> bool {

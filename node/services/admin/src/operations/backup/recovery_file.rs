@@ -20,6 +20,7 @@ impl Admin {
     /// The keys leave the node only once the audit log has recorded that.
     pub async fn recovery_file(&self) -> Answer<RecoveryFile> {
         self.require_owner()?;
+        self.refuse_backup_of_copy()?;
         if !self.has_backup() {
             return Err(conflict(message!("backup.none")));
         }
@@ -65,6 +66,6 @@ impl Admin {
             None => map.active_backup().map(|it| it.recovery_key_id),
         };
         let rotated_to = map.keyring.as_ref().and_then(|it| it.key_ids.last());
-        saved_key_id.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
+        !map.is_copy() && saved_key_id.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
     }
 }

@@ -62,7 +62,7 @@ impl Admin {
             findings.extend(is_waiting.then(|| finding(Kind::RECOVERY_WAITING, String::new())));
             findings.extend(has_decisions.then(|| finding(Kind::RECOVERY_DECISIONS, String::new())));
             findings.extend(self.migration_copy().map(|path| finding(MIGRATION_COPY, path)));
-            if !self.has_backup() {
+            if !self.has_backup() && !self.map().is_copy() {
                 findings.push(finding(Kind::NO_BACKUP, String::new()));
             }
             self.parts.cluster.update_problem_report(|report| report.findings = findings);
@@ -87,10 +87,13 @@ impl Admin {
     }
 
     fn own_problems(&self, metrics: &[MetricFamily]) -> Vec<ProblemFinding> {
-        let own = from_gauges(|name| {
+        let mut own = from_gauges(|name| {
             let family = metrics.iter().find(|family| family.name() == name)?;
             Some(family.get_metric().first()?.get_gauge().get_value())
         });
+        if self.map().is_copy() {
+            own.retain(|kind| ![Kind::BACKUP_BEHIND, Kind::BACKUP_UNTESTED].contains(kind));
+        }
         let mut findings = Vec::from_iter(own.into_iter().map(|kind| finding(kind, String::new())));
         let apple_left_s = self.parts.settings.apple_expires_s.map(|at_s| at_s - (self.now_ms() / 1000) as i64);
         let mail_servers = self.dispatcher().failing_mail_servers();
