@@ -29,6 +29,8 @@ mod text;
 mod trust;
 mod webhook;
 
+pub use onsale_outbound::copy::REFUSAL as COPY_REFUSAL;
+
 pub use config::{Config, Destination, DestinationConfig, PayloadKind};
 pub use endpoint::Endpoint;
 pub use guarded::{AddressGuard, guarded_agent};

@@ -69,6 +69,12 @@ impl Page {
             let named = partners.config.providers.named_by_event(SaleId(request.event_id));
             let withheld = named.iter().find(|it| request.provider.is_empty() || it.name.is(&request.provider));
             let reason = match names.as_slice() {
+                _ if withheld.is_some_and(|it| it.live_account().is_some())
+                    && partners.config.providers.is_on_copy() =>
+                {
+                    "this is a test copy, which calls no payment provider. Use a sandbox, or the real installation"
+                        .into()
+                }
                 _ if withheld.is_some_and(|it| !it.is_test_mode()) => {
                     format!("an event in test mode takes no real money. Use {}, or leave test mode", built_in::NAME)
                 }

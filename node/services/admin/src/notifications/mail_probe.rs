@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::problem::{Problem, Reason};
-use onsale_post::{Adapter, DeliveryError, DestinationConfig, SmtpFailure, SmtpStep};
+use onsale_post::{Adapter, COPY_REFUSAL, DeliveryError, DestinationConfig, SmtpFailure, SmtpStep};
 use onsale_units::{Message, message};
 
 use super::staff_email::StaffEmail;
@@ -80,6 +80,7 @@ impl Admin {
 impl From<DeliveryError> for MailError {
     fn from(error: DeliveryError) -> MailError {
         let remedy = match (error.smtp_failure(), &error) {
+            _ if error.reason().contains(COPY_REFUSAL) => "No setting makes a copy send.".into(),
             (Some(failure), _) => remedy(failure),
             (None, DeliveryError::Later { .. }) => message!("smtp.remedy.destination"),
             (None, _) => message!("smtp.remedy.later"),
@@ -145,6 +146,7 @@ mod tests {
             (reply(Message, 432, "4.3.2 too many"), "busy"),
             (reply(Message, 554, "5.2.2 mailbox full"), "sender's mailbox"),
             (SmtpFailure::timeout(Message), "inbox"),
+            (SmtpFailure::new(Connection, COPY_REFUSAL), "a copy"),
         ] {
             let fault = MailError::from(DeliveryError::Refused(Cause::Smtp(failure)));
             assert!(fault.remedy.contains(advice), "{fault:?}");

@@ -41,10 +41,15 @@ impl Providers {
         self.has_remote_partners
     }
 
+    /// Returns whether this node serves a test copy, which offers only sandboxes.
+    pub fn is_on_copy(&self) -> bool {
+        self.map().is_copy()
+    }
+
     /// Returns the accounts that buyers can choose now. An event in test mode keeps its live accounts for later.
     pub fn offered_by(&self, sale: SaleId) -> Vec<Arc<Provider>> {
         let mut providers = self.of_event(sale);
-        providers.retain(|it| it.live_account().is_none() || !self.map().is_copy());
+        providers.retain(|it| it.live_account().is_none() || !self.is_on_copy());
         if providers.iter().any(|it| !it.is_test_mode()) && self.map().sales.get(&sale.0).is_some_and(|it| it.test_mode)
         {
             providers.retain(|it| it.is_test_mode());

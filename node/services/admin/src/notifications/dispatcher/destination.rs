@@ -216,7 +216,7 @@ impl Destination {
         }
         let receipt = result.map_err(|mut error| {
             let cause = error.cause_mut().text_mut();
-            *cause = without_addresses(&draft.to.redact(cause));
+            *cause = masked(cause, |it| draft.to.redact(it));
             error
         })?;
         self.metrics.count_attempt(self.config.carries, None);
@@ -252,7 +252,7 @@ impl Destination {
             // Such a message may contain a sign-in link, which the response could quote. It has no event, hence ID 0.
             let mut cause = error.cause().clone();
             let text = cause.text_mut();
-            *text = without_addresses(&to.redact(text));
+            *text = masked(text, |it| to.redact(it));
             self.record_error(0, storable(&cause.to_string(), is_webhook(&self.config)));
         }
         result
@@ -325,6 +325,12 @@ fn unavailable(reason: impl ToString) -> DeliveryError {
     DeliveryError::Later { why: reason.to_string().into(), after: None }
 }
 
+/// Removes the recipient from a cause. A copy's refusal quotes nobody, even if it shares a word with an address.
+fn masked(cause: &str, redact: impl FnOnce(&str) -> String) -> String {
+    let refusal = onsale_post::COPY_REFUSAL;
+    if cause.contains(refusal) { refusal.to_owned() } else { without_addresses(&redact(cause)) }
+}
+
 /// Masks addresses that a server quotes in a different form from the one that the buyer typed.
 fn without_addresses(cause: &str) -> String {
     // `xn--` begins the ASCII form of an international domain name.
@@ -374,6 +380,9 @@ mod tests {
     #[test]
     fn stored_causes_are_short_and_anonymous() {
         assert_eq!(without_addresses("550 <a@b.example> at xn--mller-kva.example"), "550 *** at ***");
+        let redact = |it: &str| it.replace("test", "***");
+        assert_eq!(masked("no test", redact), "no ***");
+        assert_eq!(masked(onsale_post::COPY_REFUSAL, redact), onsale_post::COPY_REFUSAL);
         assert_eq!(storable("HTTP 422 unknown holder Ada", true), "HTTP 422");
         assert_eq!(storable(&"满".repeat(99), false), "满".repeat(CAUSE_MAX / 3));
     }

@@ -13,7 +13,7 @@ use onsale_post::{DeliveryError, DestinationConfig, Notification};
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
-use super::{Destination, STOPPING, is_webhook, make_storable, threads, unavailable, without_addresses};
+use super::{Destination, STOPPING, is_webhook, make_storable, masked, threads, unavailable};
 use crate::locks::lock;
 
 /// The timer cannot wait for less.
@@ -132,7 +132,7 @@ impl Turn {
         result.map_err(|mut error| {
             destination.disable_if_gone(&error);
             let text = error.cause_mut().text_mut();
-            *text = without_addresses(&to.redact(text));
+            *text = masked(text, |it| to.redact(it));
             make_storable(error.cause_mut(), is_webhook(&destination.config));
             error
         })
