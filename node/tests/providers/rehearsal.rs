@@ -27,7 +27,7 @@ const ACCOUNT: &str = "/v1/payment-accounts/stripe";
 const MAIL_SERVER: &str = "/v1/mail-server?organiser=Opera";
 const RECORDS: [(&str, &str); 3] = [
     ("opera.example", "v=spf1 ip4:192.0.2.1 -all"),
-    ("s1._domainkey.opera.example", "v=DKIM1; p=MIIB"),
+    ("s1._domainkey.opera.example", "v=DKIM1; k=ed25519; p=11qYAYKxCrfVS/7TyWQHOg7hcvPapiMlrwIaaPcHURo="),
     ("_dmarc.opera.example", "v=DMARC1; p=none"),
 ];
 

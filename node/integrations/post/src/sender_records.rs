@@ -5,6 +5,8 @@
 use std::net::SocketAddr;
 use std::time::Duration;
 
+use base64::Engine as _;
+use base64::engine::general_purpose::STANDARD_NO_PAD;
 use domain::base::Name;
 use domain::base::iana::{Rcode, Rtype};
 use domain::rdata::Txt;
@@ -30,8 +32,10 @@ pub enum Fault {
     Missing(String),
     /// This name has several, which receivers treat as none.
     Several(String),
-    /// This record has no usable policy or key.
+    /// This record has no usable policy.
     Invalid(String),
+    /// The DKIM key at this name is damaged or too short.
+    InvalidKey(String),
     /// SPF needs more lookups than receivers make.
     TooManyLookups,
     /// The domain may have a DKIM key, but under none of the common selectors.
@@ -82,14 +86,16 @@ impl Resolver {
     pub async fn dkim(&self, domain: &str, selector: &str) -> Result<String, Fault> {
         let selectors = if selector.is_empty() { SELECTORS } else { selector };
         let mut fault = Fault::Missing(format!("{selector}._domainkey.{domain}").trim_start_matches('.').to_owned());
+        let mut invalid = None;
         for parent in with_parents(domain) {
             let names = Vec::from_iter(selectors.split(' ').map(|it| format!("{it}._domainkey.{parent}")));
             let answers = join_all(names.iter().map(|name| self.texts(name))).await;
             for (name, answer) in names.into_iter().zip(answers) {
                 match answer {
+                    Ok(texts) if texts.iter().flatten().any(|it| has_key(it)) => return Ok(name),
                     // An empty key has been revoked.
                     Ok(texts) if texts.iter().flatten().any(|it| tag(it, "p").is_some_and(|key| !key.is_empty())) => {
-                        return Ok(name);
+                        invalid = Some(name);
                     }
                     Ok(_) => {}
                     Err(failure) => fault = failure,
@@ -100,7 +106,7 @@ impl Resolver {
                 fault = Fault::UnknownSelector;
             }
         }
-        Err(fault)
+        Err(invalid.map_or(fault, Fault::InvalidKey))
     }
 
     /// Returns the DMARC record that applies to the domain.
@@ -156,6 +162,21 @@ fn is_spf(text: &str) -> bool {
 
 fn is_dmarc(text: &str) -> bool {
     text.split(';').next().and_then(|first| tag(first, "v")) == Some("DMARC1")
+}
+
+/// Returns whether a DKIM record has a whole key: Ed25519, or RSA with at least 1,024 bits (RFC 8301).
+fn has_key(record: &str) -> bool {
+    let text: String = tag(record, "p").unwrap_or_default().split_whitespace().collect();
+    let key = STANDARD_NO_PAD.decode(text.trim_end_matches('=')).unwrap_or_default();
+    if tag(record, "k").is_some_and(|it| it.eq_ignore_ascii_case("ed25519")) {
+        return key.len() == 32;
+    }
+    // An RSA key is a DER sequence, which states its length. These two forms are for 128 bytes and more.
+    match key.as_slice() {
+        [0x30, 0x81, length @ 128..=255, rest @ ..] => rest.len() == usize::from(*length),
+        [0x30, 0x82, high @ 1..=255, low, rest @ ..] => rest.len() == usize::from(u16::from_be_bytes([*high, *low])),
+        _ => false,
+    }
 }
 
 /// Reads a value from a list such as `v=DMARC1; p=none`.

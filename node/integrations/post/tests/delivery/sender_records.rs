@@ -36,15 +36,21 @@ async fn spf_must_be_single_restrictive_and_within_the_lookup_limit() {
 
 #[tokio::test]
 async fn dkim_key_is_found_under_a_common_or_a_given_selector() {
+    let rsa = format!("v=DKIM1; k=rsa; p=MIGf {}", "A".repeat(212));
     let dns = resolver(&[
-        ("s1._domainkey.common.example", "v=DKIM1; k=rsa; p=MIIBIjANBgkqhkiG9w0BAQEFAAOCAQ8A"),
-        ("x7._domainkey.rare.example", "p=MIIB"),
+        ("s1._domainkey.common.example", rsa.as_str()),
+        ("s1._domainkey.cut.example", &rsa[..rsa.len() - 4]),
+        ("s1._domainkey.word.example", "v=DKIM1; p=notakey"),
+        ("x7._domainkey.rare.example", "v=DKIM1; k=ed25519; p=AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA="),
         ("google._domainkey.rare.example", "v=DKIM1; p="),
     ]);
     assert_eq!(dns.dkim("mail.common.example", "").await.unwrap(), "s1._domainkey.common.example");
     assert_eq!(dns.dkim("rare.example", "").await, Err(Fault::UnknownSelector));
     assert_eq!(dns.dkim("rare.example", "x7").await.unwrap(), "x7._domainkey.rare.example");
     assert_eq!(dns.dkim("rare.example", "x8").await, Err(Fault::Missing("x8._domainkey.rare.example".into())));
+    for domain in ["cut.example", "word.example"] {
+        assert_eq!(dns.dkim(domain, "").await, Err(Fault::InvalidKey(format!("s1._domainkey.{domain}"))));
+    }
     assert_eq!(dns.dkim("none.example", "").await, Err(Fault::Missing("_domainkey.none.example".into())));
 }
 

@@ -335,6 +335,7 @@ email-rehearsal_cause-no_spf = { $value } has no SPF record. Gmail and Outlook r
 email-rehearsal_cause-no_dkim = There is no DKIM key at { $value }. Gmail and Outlook reject a bulk sender without one.
 email-rehearsal_cause-no_dmarc = There is no DMARC record at { $value }. From 5,000 emails a day, Gmail and Outlook reject a sender without one.
 email-rehearsal_cause-several_records = { $value } has several such records, so receivers use none of them.
+email-rehearsal_cause-invalid_dkim = The DKIM key at { $value } is incomplete, damaged or too short.
 email-rehearsal_cause-invalid_record = This record has no valid policy, or lets anybody send for your domain: { $value }
 email-rehearsal_cause-spf_lookups = The SPF record needs more than ten DNS lookups, so receivers treat it as an error.
 email-rehearsal_cause-dkim_selector = No DKIM key was found under a common selector.
@@ -413,6 +414,7 @@ email-rehearsal_remedy-no_spf = Publish the TXT record that your mail provider g
 email-rehearsal_remedy-no_dkim = Turn on DKIM for your domain at your mail provider, and publish the records that it shows. If you have, rehearse again with their selector.
 email-rehearsal_remedy-no_dmarc = Publish a TXT record at that name. `v=DMARC1; p=none` is enough.
 email-rehearsal_remedy-several_records = Merge them into one.
+email-rehearsal_remedy-invalid_dkim = Copy the whole record from your mail provider again. An RSA key needs at least 1,024 bits.
 email-rehearsal_remedy-invalid_record = End an SPF record with ~all or -all. Give a DMARC record p=none, p=quarantine or p=reject.
 email-rehearsal_remedy-spf_lookups = Remove the includes that you do not need.
 email-rehearsal_remedy-dkim_selector = Rehearse again with the selector that your mail provider shows, or look for dkim=pass in the test email's headers.

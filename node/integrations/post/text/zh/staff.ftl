@@ -333,6 +333,7 @@ email-rehearsal_cause-no_spf = { $value } 没有 SPF 记录。Gmail 和 Outlook 
 email-rehearsal_cause-no_dkim = { $value } 下没有 DKIM 公钥。Gmail 和 Outlook 会拒收此类大量发件人的邮件。
 email-rehearsal_cause-no_dmarc = { $value } 没有 DMARC 记录。每日发信达到 5,000 封后，Gmail 和 Outlook 会拒收此类邮件。
 email-rehearsal_cause-several_records = { $value } 有多条此类记录，收件方会全部忽略。
+email-rehearsal_cause-invalid_dkim = { $value } 处的 DKIM 密钥不完整、已损坏或过短。
 email-rehearsal_cause-invalid_record = 此记录没有有效的策略，或允许任何人以您的域名发信：{ $value }
 email-rehearsal_cause-spf_lookups = SPF 记录需要十次以上的 DNS 查询，收件方会视为错误。
 email-rehearsal_cause-dkim_selector = 常见的选择器下没有找到 DKIM 公钥。
@@ -411,6 +412,7 @@ email-rehearsal_remedy-no_spf = 请发布邮件服务商提供的以 v=spf1 开�
 email-rehearsal_remedy-no_dkim = 请在邮件服务商处为您的域名开启 DKIM，并发布其给出的记录。如已发布，请填写选择器后重新演练。
 email-rehearsal_remedy-no_dmarc = 请在该名称下发布 TXT 记录，内容为 `v=DMARC1; p=none` 即可。
 email-rehearsal_remedy-several_records = 请合并为一条。
+email-rehearsal_remedy-invalid_dkim = 请从邮件服务商处重新复制完整的记录。RSA 密钥至少需要 1024 位。
 email-rehearsal_remedy-invalid_record = SPF 记录请以 ~all 或 -all 结尾；DMARC 记录请设置 p=none、p=quarantine 或 p=reject。
 email-rehearsal_remedy-spf_lookups = 请移除不需要的 include。
 email-rehearsal_remedy-dkim_selector = 请填写邮件服务商给出的选择器后重新演练，或在测试邮件的邮件头中查找 dkim=pass。

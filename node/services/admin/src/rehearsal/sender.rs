@@ -48,6 +48,7 @@ fn explain(fault: Fault, missing: Finding) -> Finding {
         Fault::Missing(name) => missing.value(name),
         Fault::Several(name) => failed("several_records").value(name),
         Fault::Invalid(record) => failed("invalid_record").value(record),
+        Fault::InvalidKey(name) => failed("invalid_dkim").value(name),
         Fault::TooManyLookups => failed("spf_lookups"),
         Fault::UnknownSelector => unproven("dkim_selector"),
         Fault::Lookup(reason) => unproven("no_dns_answer").value(reason),
