@@ -140,6 +140,8 @@ fn statement_needs_an_organiser_if_there_are_several_books() {
     let statement = "Date,Amount,Currency,Reference\n2026-09-01,10.00,EUR,Tickets\n";
     let refused = node.call("POST", "/v1/bank/statements", statement);
     assert!(refused.status == 400 && refused.text().contains("name the organiser"), "{}", refused.text());
+    let refused = node.call("POST", "/v1/bank/statements?organiser=Opra", statement);
+    assert!(refused.status == 400 && refused.text().contains("none is named"), "{}", refused.text());
     node.post("/v1/bank/statements?organiser=&currency=EUR", statement);
     let open = |organiser: &str| node.get(&format!("/v1/bank/bookings?organiser={organiser}"))["open"].clone();
     assert_eq!([open(""), open("Opera")], [1, 0]);

@@ -79,7 +79,16 @@ impl<'a> Book<'a> {
     pub fn of_organiser(admin: &'a Admin, name: Option<String>, caller: &Operator) -> Answer<Self> {
         let mut all = organisers(admin, caller);
         let organiser = match crate::organiser(name, caller)? {
-            Some(name) => all.take(&name),
+            Some(name) if all.contains(&name) => Some(name),
+            Some(name) => {
+                let names = Vec::from_iter(all.iter().map(|it| format!("{it:?}"))).join(", ");
+                let advice = if all.is_empty() {
+                    "Create an event first".to_owned()
+                } else {
+                    format!("Choose one of {names} (with --organiser on the command line)")
+                };
+                return Err(Problem::bad_request(format!("organiser: none is named {name:?}. {advice}")).into());
+            }
             None => all.pop_first().filter(|_| all.is_empty()),
         };
         let reason = "organiser: name the organiser whose events use this bank account. For events without one, give an \
