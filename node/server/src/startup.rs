@@ -267,6 +267,8 @@ impl Running {
         tokio::spawn(Arc::clone(&admin).run_retention());
         tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
         admin.start_migration(migration);
+        // A recovery's report needs the delay of refunds.
+        admin.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
         admin.start_recoveries();
         Arc::clone(&admin).watch_master_key(&registry)?;
         tokio::spawn(Arc::clone(&admin).run_offer_sync());
@@ -291,7 +293,6 @@ impl Running {
             registry.clone(),
         )?;
         admin.watch_problems(problem_settings(&config, &registry)?);
-        admin.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
         print_addresses(&config);
 
         // Start the storefront. Joining a cluster continues in the background.

@@ -157,6 +157,8 @@ pub struct Admin {
     _also_bought: Option<Arc<AlsoBought>>,
     provider_client: ProviderClient,
     payment_updates: Batcher,
+    /// How long a payment that matches no order waits for staff.
+    unmatched_refund_delay_ms: std::sync::OnceLock<u64>,
     /// The Merkle trees over each group's audit log.
     audit_trees: operations::audit::TreesByGroup,
     pending_records: operations::audit::pending::PendingRecords,
@@ -235,6 +237,7 @@ impl Admin {
             audit_trees: Default::default(),
             passwords: Passwords::default(),
             key_seed: Default::default(),
+            unmatched_refund_delay_ms: Default::default(),
             link_emails: RateLimit::per_hour(200),
             reset_emails: RateLimit::per_hour(3),
             provider_calls: RateLimit::per_minute(600),

@@ -235,4 +235,7 @@ fn restore_asks_the_provider_for_the_money_that_the_backup_lacks() {
     until("the lost purchase is refunded", || (refunds() == [payment(&refunded), payment(&lost)]).then_some(()));
     assert_eq!(sold(&new, event), 1);
     assert_eq!(get(&new, "/v1/payment-comparisons")["accounts"][0]["differences"], json!([]));
+    let notes = get(&new, "/v1/recovery")["recovery"]["notes"].to_string();
+    assert_contains(&notes, "are not valid. Onsale refunds it by itself at about 2");
+    assert_contains(&notes, &format!("event {event} ("));
 }

@@ -7,6 +7,7 @@
 //! The root group's leader does the work, one period at a time. Each account's position is in the map, so another node
 //! can continue. Repeating a period changes nothing.
 
+mod fate;
 mod fees;
 mod repair;
 pub mod requests;
@@ -47,16 +48,18 @@ struct Outcome {
 impl Admin {
     /// Starts the daily comparison, and the refunds of money that has matched no order for `refund_after`.
     pub fn watch_providers(self: &Arc<Self>, refund_after: Duration) {
+        self.unmatched_refund_delay_ms.get_or_init(|| refund_after.as_millis() as u64);
         tokio::spawn(Arc::clone(self).compare_when_due());
         tokio::spawn(Arc::clone(self).refund_unmatched_when_due(refund_after));
     }
 
     /// Compares all accounts from shortly before `since_ms`, the earliest time from which log entries may be lost.
-    /// It must follow the reinstatement, or the orders that come back would look like strays.
-    pub async fn compare_after_rewind(&self, since_ms: u64) -> Result<ComparisonReport, Problem> {
+    /// It must follow the reinstatement, or the orders that come back would look like strays. Also returns a
+    /// line about each repair, for the operator.
+    pub async fn compare_after_rewind(&self, since_ms: u64) -> Result<(ComparisonReport, Vec<String>), Problem> {
         let mut report = ComparisonReport::default();
         if self.map().is_copy() {
-            return Ok(report);
+            return Ok((report, Vec::new()));
         }
         let now_ms = self.now_ms();
         let from_ms = state::start_of_loss(since_ms, now_ms);
@@ -65,17 +68,23 @@ impl Admin {
             comparisons.push(self.compare(account, Some(from_ms)));
         }
         let mut outcomes = futures::stream::iter(comparisons).buffered(CONCURRENCY);
+        let mut findings = Vec::new();
         while let Some((account, Outcome { found, until_ms, failure })) = outcomes.next().await {
             report.repaired.extend(found.repairs.iter().map(|it| requests::show_finding(&account, it)));
             report.differences.extend(found.differences.iter().map(|it| requests::show_finding(&account, it)));
             report.repaired_count = report.repaired_count.saturating_add(found.repaired_count);
+            findings.push((account.clone(), found));
             match failure {
                 Some(reason) => report.unread.push(UnreadAccount { account, reason }),
                 None if until_ms + MARGIN_MS < now_ms => report.pending.push(account),
                 None => {}
             }
         }
-        Ok(report)
+        let mut lines = Vec::new();
+        for (account, found) in findings {
+            lines.extend(self.describe_repairs(&account, &found).await);
+        }
+        Ok((report, lines))
     }
 
     async fn compare_when_due(self: Arc<Self>) {

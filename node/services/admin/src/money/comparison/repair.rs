@@ -273,7 +273,11 @@ impl Admin {
         apply.boxed()
     }
 
-    async fn payment_records(&self, event: u64, orders: Vec<OrderId>) -> Result<Vec<Option<PaymentRecord>>, String> {
+    pub(super) async fn payment_records(
+        &self,
+        event: u64,
+        orders: Vec<OrderId>,
+    ) -> Result<Vec<Option<PaymentRecord>>, String> {
         Box::pin(self.event_query(event, GetPaymentRecords { orders })).await.map_err(|refusal| match refusal {
             Refusal::Problem(problem) => detail(problem),
             Refusal::Elsewhere { .. } => "its leader has changed".to_owned(),

@@ -30,17 +30,19 @@ impl Admin {
             0 => recovery.started_at_ms.saturating_sub(UNKNOWN_LOSS_MS),
             known_ms => known_ms,
         };
-        let report = Box::pin(self.compare_after_rewind(since_ms)).await?;
+        let (report, repairs) = Box::pin(self.compare_after_rewind(since_ms)).await?;
         // After a guess, the buyer has what they paid for, so nothing has to be decided.
         let mut notes = Vec::from_iter(report.differences.iter().map(|it| match it.kind {
-            ProviderFindingKind::GuessedTickets => note(it.to_string()),
+            ProviderFindingKind::GuessedTickets => note(format!(
+                "{it}. The money is settled. If the buyer returned other tickets, exchange the remaining ones"
+            )),
             _ => decision(0, it.to_string()),
         }));
         notes.extend(report.unread.iter().map(|it| note(format!("{it}. The comparison is repeated by itself"))));
         let pending = report.pending.iter();
         notes
             .extend(pending.map(|it| note(format!("account {it} is compared once its provider publishes the period"))));
-        notes.extend(report.repaired.iter().map(|it| note(it.to_string())));
+        notes.extend(repairs.into_iter().map(note));
         let edit = |it: &mut Recovery| {
             it.repaired_payments = u64::from(report.repaired_count);
             add_recovery_notes(it, notes.clone());
