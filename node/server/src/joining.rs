@@ -27,8 +27,12 @@ const RETRY_INTERVAL: Duration = Duration::from_millis(250);
 
 /// Sends join requests to `address` until the cluster accepts this node, or rejects it permanently. A node that has
 /// ever joined sends none, so a removed node cannot rejoin.
+///
+/// After a restore in place, it also asks the restored node, because the one at `address` may be gone or empty too.
 pub async fn join(config: &Config, address: &str, forward: &HttpForwarder, cluster: &Cluster) -> anyhow::Result<()> {
     let node = &config.node;
+    let restored = onsale_backup::in_place::restored_node(&node.data_dir);
+    let addresses = Vec::from_iter(restored.as_deref().into_iter().chain([address]));
     let body = serde_json::to_vec(&Join {
         node_id: node.id,
         peer_address: node.peer_address.clone(),
@@ -45,7 +49,10 @@ pub async fn join(config: &Config, address: &str, forward: &HttpForwarder, clust
         ],
         body: Bytes::from(body),
     };
-    while !cluster.has_joined() {
+    for &address in addresses.iter().cycle() {
+        if cluster.has_joined() {
+            break;
+        }
         match forward.send(address, request.clone()).await {
             Err(failure) => {
                 tracing::warn!(address, %failure, "cannot reach the cluster to join it; retrying")

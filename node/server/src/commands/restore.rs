@@ -215,7 +215,7 @@ fn restore_in_place(
             first.id,
             first.http_address
         );
-        let set_aside = in_place::vacate(&args.data_dir)?;
+        let set_aside = in_place::vacate(&args.data_dir, &first)?;
         print(format_args!(
             "node {} gets the restored data, and this node will join it. Start the nodes once this command \
              has run on all of them",

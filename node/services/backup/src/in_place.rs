@@ -15,7 +15,7 @@ use onsale_cluster::types::NodeId;
 
 use crate::restore::{Options, Outcome, restore_into};
 pub use crate::target::{DATA_FILES, MIGRATION_COPY, MIGRATION_RECORD};
-use crate::target::{REJOINING, Target};
+use crate::target::{REJOINING, RESTORED_NODE, Target};
 use crate::{Backup, Store, claim, layout};
 
 /// Returns the node that gets the restored state.
@@ -40,13 +40,14 @@ pub async fn restore(backup: &Backup, options: &Options, dir: &Path, next: Optio
     restore_into(backup, options, Target::replace(dir)?).await
 }
 
-/// Prepares another node to join. Returns where its old data is now, if it had any.
-pub fn vacate(dir: &Path) -> anyhow::Result<Option<PathBuf>> {
-    // If root created the directory here, the node could not access it.
-    if !dir.exists() {
-        return Ok(None);
-    }
-    Ok(Target::replace(dir)?.set_aside()?)
+/// Prepares another node to join the `first` one. Returns where its old data is now, if it had any.
+pub fn vacate(dir: &Path, first: &NodeEntry) -> anyhow::Result<Option<PathBuf>> {
+    Ok(Target::replace(dir)?.vacate(&first.http_address)?)
+}
+
+/// Returns the HTTP address of the node that `vacate` has named.
+pub fn restored_node(dir: &Path) -> Option<String> {
+    fs::read_to_string(dir.join(RESTORED_NODE)).ok()
 }
 
 /// Promotes each node that was active before the restore, once, when it has joined again.

@@ -29,6 +29,9 @@ pub(crate) const SET_ASIDE: &str = "before-restore-";
 /// The file that lists the nodes to promote when they join.
 pub(crate) const REJOINING: &str = "rejoining";
 
+/// The file that tells an emptied node the HTTP address of the restored one.
+pub(crate) const RESTORED_NODE: &str = "restored-node";
+
 /// The copy of the map's encrypted backup settings, for commands that cannot read the map.
 pub const SETTINGS_COPY: &str = "backup-settings";
 
@@ -46,6 +49,7 @@ pub const DATA_FILES: &[&str] = &[
     onsale_cluster::uploads::DIRECTORY,
     GAP_FILE,
     REJOINING,
+    RESTORED_NODE,
     TAKEOVER_GAP_FILE,
     PREDECESSOR_FILE,
     // Rebuilt from the restored state.
@@ -146,6 +150,19 @@ impl Target {
         Ok(Some(old_dir))
     }
 
+    /// Sets the old data aside, and leaves only the address of the node that this one must join.
+    pub(crate) fn vacate(self, restored_address: &str) -> io::Result<Option<PathBuf>> {
+        let (old_dir, path) = (self.set_aside()?, self.dir.join(RESTORED_NODE));
+        let mut file = fs::File::create(&path)?;
+        file.write_all(restored_address.as_bytes())?;
+        file.sync_all()?;
+        if file.metadata()?.uid() == 0 {
+            chown_to_owner(&self.dir, &[self.dir.clone(), path])?;
+        }
+        fs::File::open(&self.dir)?.sync_all()?;
+        Ok(old_dir)
+    }
+
     /// Writes the pictures, which is the first step. Returns a note for each one that is lost.
     pub(crate) fn write_uploads(&self, store: &Store, map: &Map) -> anyhow::Result<Vec<String>> {
         let unfinished = self.dir.join(UNFINISHED);
@@ -183,7 +200,7 @@ impl Target {
         }
         // The new file's owner shows whether this process runs as root.
         if fs::metadata(dir.join(GAP_FILE))?.uid() == 0 {
-            chown_to_owner(dir)?;
+            chown_to_owner(dir, &written_paths(dir)?)?;
         }
         for part in PARTS {
             fs::rename(unfinished.join(part), dir.join(part))?;
@@ -204,11 +221,16 @@ impl Drop for Target {
 }
 
 /// After a restore as root, gives the files to the node's user, who is taken to own the directory or its parent.
-fn chown_to_owner(dir: &Path) -> io::Result<()> {
+fn chown_to_owner(dir: &Path, paths: &[PathBuf]) -> io::Result<()> {
     let owners = [fs::metadata(dir)?, fs::metadata(dir.join(".."))?];
     let Some(owner) = owners.iter().find(|owner| owner.uid() != 0) else {
         return Ok(());
     };
+    paths.iter().rev().try_for_each(|path| lchown(path, Some(owner.uid()), Some(owner.gid())))
+}
+
+/// Lists the directory and what a restore has written into it.
+fn written_paths(dir: &Path) -> io::Result<Vec<PathBuf>> {
     let mut paths = vec![dir.to_owned(), dir.join(GAP_FILE), dir.join(REJOINING)];
     paths.extend(Some(dir.join(PREDECESSOR_FILE)).filter(|path| path.exists()));
     for part in PARTS.map(|part| dir.join(UNFINISHED).join(part)) {
@@ -217,6 +239,5 @@ fn chown_to_owner(dir: &Path) -> io::Result<()> {
         }
         paths.push(part);
     }
-    let mut paths = paths.iter().rev();
-    paths.try_for_each(|path| lchown(path, Some(owner.uid()), Some(owner.gid())))
+    Ok(paths)
 }

@@ -70,6 +70,12 @@ fn restore_in_place_needs_one_command_on_each_node() {
         assert_err(restore(dir, &flags), "Stop the node first");
     }
     (0..3).for_each(|node| local.kill(node));
+    // The node through which this one once joined no longer exists.
+    let joined_long_ago = |config: &mut Config| {
+        config.cluster.founders.clear();
+        config.cluster.join = "127.0.0.1:1".into();
+    };
+    local.reconfigure(2, joined_long_ago).unwrap();
     assert_err(restore(&dirs[0], &["--at", "2001-01-01T00:00Z"]), "the backup covers");
     for dir in &dirs {
         for item in std::fs::read_dir(dir).unwrap() {
