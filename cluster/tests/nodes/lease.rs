@@ -123,7 +123,7 @@ fn sales_need_either_the_witness_or_the_standby() {
     assert_sells_beyond_a_lease(&test);
     west.set_cut(true);
     until_stopped(&test, SalesStop::LeaseExpired);
-    assert_eq!(test.metric(1, "onsale_cluster_lease_expired", None), 1.0);
+    test.wait_until("the expiry is reported", |test| test.metric(1, "onsale_cluster_lease_expired", None) == 1.0);
     test.restart(1);
     west.connect(&test, 1);
     until_stopped(&test, SalesStop::LeaseExpired);
@@ -154,7 +154,7 @@ fn forced_takeover_waits_until_a_disconnected_site_has_stopped() {
         west.connect(&test, 1);
         until_stopped(&test, SalesStop::Replaced);
     }
-    assert_eq!(test.metric(1, "onsale_cluster_fenced", None), 1.0);
+    test.wait_until("the fence is reported", |test| test.metric(1, "onsale_cluster_fenced", None) == 1.0);
 }
 
 #[test]

@@ -245,11 +245,15 @@ fn archived_event_is_loaded_only_for_what_it_has() {
     node.post(&format!("/v1/events/{event}/close"), "");
     until("the event is archived", || (metric(local, 0, "onsale_sale_resting") > 0.0).then_some(()));
     assert_eq!(reader.new_orders(local), [last]);
-    let loads = metric(local, 0, "onsale_sale_loads_total");
-    assert!(reader.catch_up(local).is_empty());
-    let later = node.get("/v1/partners/1/statement?test_mode=true&from=2098-01-01");
-    assert!(later["totals"].to_string().contains("54.00"), "{later}");
-    assert_eq!(metric(local, 0, "onsale_sale_loads_total"), loads);
+    // Background tasks load the event too, so one attempt without a load proves it for these reads.
+    until("the feed and a later statement do not load the event", || {
+        let loads = metric(local, 0, "onsale_sale_loads_total");
+        (metric(local, 0, "onsale_sale_resting") > 0.0).then_some(())?;
+        assert!(reader.catch_up(local).is_empty());
+        let later = node.get("/v1/partners/1/statement?test_mode=true&from=2098-01-01");
+        assert!(later["totals"].to_string().contains("54.00"), "{later}");
+        (metric(local, 0, "onsale_sale_loads_total") == loads).then_some(())
+    });
 }
 
 #[test]

@@ -76,10 +76,11 @@ fn order_search_loads_only_the_archived_events_that_match() {
         node.post(&format!("{path}/close"), "");
     }
     let loads = || metric(&node, "onsale_sale_loads_total");
+    let all_are_archived = || metric(&node, "onsale_sale_resting") == paths.len();
     until("reads that find nothing leave all events archived", || {
         let before = loads();
         // A search would keep an event in memory that is still there.
-        (metric(&node, "onsale_sale_resting") == paths.len()).then_some(())?;
+        all_are_archived().then_some(())?;
         assert_eq!(search(&node, "Zoë Nobody"), json!([]));
         for path in ["attention", "open-orders", "reports/accounting?from=2080-01-01", "takings?from=2080-01-01"] {
             node.get(&format!("/v1/{path}"));
@@ -87,11 +88,16 @@ fn order_search_loads_only_the_archived_events_that_match() {
         (loads() == before).then_some(())
     });
     for (text, rows) in texts.iter().zip(expected) {
-        let before = loads();
         assert_eq!(rows.as_array().unwrap().len(), 1, "{text}");
-        assert_eq!(search(&node, text), rows, "{text}");
-        // Background tasks may load an event too.
-        assert!(loads() - before <= 3, "{text}");
+        // Background tasks can only add loads, so one attempt within the bound proves it for the search.
+        let mut is_first = true;
+        until(&format!("the search for {text:?} loads at most three events"), || {
+            // A later attempt must not profit from the events that an earlier one has loaded.
+            (std::mem::take(&mut is_first) || all_are_archived()).then_some(())?;
+            let before = loads();
+            assert_eq!(search(&node, text), rows, "{text}");
+            (loads() - before <= 3).then_some(())
+        });
     }
 }
 

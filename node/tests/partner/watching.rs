@@ -77,16 +77,16 @@ async fn snapshot_plus_changes_equals_the_next_snapshot() {
 async fn replica_serves_no_reads_while_catching_up() {
     let node = TestNode::open(4, 5).await;
     node.set_leader(false).await;
-    let read = async || {
+    let read = async |timeout: Duration| {
         let mut request = node.auth(GetSeatsRequest { event_id: EVENT, linearizable: false });
-        request.set_timeout(Duration::from_millis(300));
+        request.set_timeout(timeout);
         SeatsServiceClient::new(node.channel.clone()).get_seats(request).await
     };
     node.set_caught_up(false);
-    let result = read().await;
+    let result = read(Duration::from_millis(300)).await;
     assert!(result.is_err(), "{result:?}");
     node.set_caught_up(true);
-    read().await.expect("any replica answers");
+    read(Duration::from_secs(30)).await.expect("any replica answers");
 }
 
 #[tokio::test]

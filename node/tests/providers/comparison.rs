@@ -95,7 +95,7 @@ fn unknown_dispute_status_raises_a_problem_until_the_provider_decides() {
     let webhook = stripe::event(&venue.env.server.store(), json!({ "object": "dispute", "charge": charge }));
     assert_eq!(venue.deliver(&webhook), 200);
     assert!(wait_slowly("it is a problem", || problem(&venue, "provider_differences")).contains("stripe"));
-    assert_eq!(venue.metric("onsale_provider_differences"), 1);
+    wait_for("it is counted", || (venue.metric("onsale_provider_differences") == 1).then_some(()));
 
     venue.env.server.store().quirk = "dispute lost";
     assert_eq!(kinds(&compare(&venue)["repairs"]), ["dispute"]);

@@ -48,7 +48,8 @@ fn missing_permission_raises_problems_that_name_it() {
         let cause = wait_slowly(kind, || problem(&venue, kind));
         assert!(cause.contains("stripe (cannot read charges"), "{cause}");
     }
-    assert_eq!(venue.metric("onsale_provider_failing_accounts{work=\"payment\"}"), 1);
+    let failing = || venue.metric("onsale_provider_failing_accounts{work=\"payment\"}");
+    wait_for("the account is counted", || (failing() == 1).then_some(()));
 
     venue.env.server.store().denied.clear();
     assert_eq!(venue.deliver(&webhook), 200);
