@@ -118,7 +118,7 @@ pub fn bind(key: &str, address: &str) -> anyhow::Result<TcpListener> {
         let reason = match error.kind() {
             ErrorKind::AddrInUse => {
                 "the port is in use. Find the program with `ss -ltnp`, and stop it. To keep a web server, use it as a \
-                 reverse proxy: see docs/operator/reverse-proxy.md"
+                 reverse proxy: see docs/operator/deploy.md"
                     .into()
             }
             ErrorKind::PermissionDenied => {

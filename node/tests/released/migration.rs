@@ -125,7 +125,7 @@ fn assert_goes_back(release: Release, name: &str) {
     for index in 0..fixture.local().nodes().len() {
         fixture.player.local.kill(index);
         let directory = fixture.local().directory().join(format!("node-{}", index + 1));
-        let manual = include_str!("../../../docs/operator/migration.md");
+        let manual = include_str!("../../../docs/operator/upgrade.md");
         let (_, script) = manual.split_once("# node.data_dir").unwrap();
         let (script, _) = script.split_once("```").unwrap();
         let status = Command::new("sh").args(["-ec", script]).current_dir(directory).status();

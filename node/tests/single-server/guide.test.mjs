@@ -26,7 +26,9 @@ assert.equal(MACHINE, "/run/machine", "this test installs a package. Run it with
 
 const [SHOP, OFFICE] = ["https://tickets.internal", "https://office.tickets.internal"];
 const CONFIG = "/etc/onsale/onsale.toml";
-const blocks = [...read("docs/operator/single-server.md").matchAll(/```\w*\n(.*?)\n *```/gs)];
+// The sections after the setup describe later tasks, and an alternative to it.
+const [SETUP_STEPS] = read("docs/operator/single-server.md").split("\n## Get back in");
+const blocks = [...SETUP_STEPS.matchAll(/```\w*\n(.*?)\n *```/gs)];
 const COMMANDS = blocks.flatMap(([, code]) => code.split(/\n|&&|[;|]/));
 
 const shell = async (command) => (await promisify(exec)(command, { cwd: MACHINE })).stdout;

@@ -50,7 +50,7 @@ for (const scheme of ["http", "https"]) {
   const baseUrl = `${scheme}://${node.partners}`;
 
   test(`the guide's curl commands sell one ticket over ${scheme}, even if repeated`, async () => {
-    const blocks = [...read("docs/developer/json.md").matchAll(/```sh\n(.*?)```/gs)].map((match) => match[1]);
+    const blocks = [...read("docs/developer/sell.md").matchAll(/```sh\n(.*?)```/gs)].map((match) => match[1]);
     const env = { EVENT: await theatre(scheme), SHOP_KEY: key, PARTNER_URL: baseUrl, CURL_CA_BUNDLE: caFile };
     const sell = () => run("bash", ["-euo", "pipefail", "-c", blocks.join("")], env);
     const code = await sell();

@@ -24,7 +24,7 @@ const SILENCE: Duration = Duration::from_secs(31);
 #[command(after_help = "Set the `address` of an [[access.captchas]] entry in the node configuration to \
      http://127.0.0.1:7401/SERVICE, where SERVICE is turnstile, hcaptcha, recaptcha-v2 or \
      recaptcha-v3. There is no widget, and anyone can pass: the shop sends a token such as \
-     good.1. Each token is accepted once. docs/operator/captcha.md lists the tokens that simulate \
+     good.1. Each token is accepted once. docs/operator/services.md lists the tokens that simulate \
      a rejection or an outage.")]
 pub struct Args {
     /// Address to listen on, as `host:port`.

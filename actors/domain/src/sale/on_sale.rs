@@ -2,7 +2,7 @@
 //! whether the event is cancelled, time slots, and whether a gate would still admit the tickets.
 //!
 //! Batches, limits and passes depend on counts, so `seating` and `waiting_room` check them.
-//! `docs/reference/sale-conditions.md` has the whole table.
+//! `docs/reference/event-files.md` has the whole table.
 
 mod entry;
 mod hold;

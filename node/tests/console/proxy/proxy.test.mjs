@@ -10,7 +10,7 @@ import { PATIENCE_MS, until } from "../../support/program.mjs";
 import { edit, haproxy, nginx, OFFICE, onsale, PLAIN, SHOP, shop, status } from "./servers.mjs";
 
 const [NGINX, HAPROXY] = ["nginx.conf", "haproxy.cfg"].map((name) => read(`config/deploy/${name}`));
-const example = (language) => read("docs/operator/reverse-proxy.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
+const example = (language) => read("docs/operator/deploy.md").split(`\`\`\`${language}\n`)[1].split("```")[0];
 
 const SETUPS = [
   { name: "nginx as documented", start: () => nginx(NGINX), isDocumented: true },

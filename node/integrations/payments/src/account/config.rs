@@ -11,7 +11,7 @@ use super::wire::Transport;
 use super::{Account, Connect, PaymentTerms, alipay, paypal, stripe, unionpay, wechatpay};
 use crate::signature::{Signer, is_rsa_key};
 
-/// `api` is the address of the provider's live or test system. docs/operator/payment-providers.md explains the other keys.
+/// `api` is the address of the provider's live or test system. docs/operator/services.md explains the other keys.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(tag = "kind", rename_all = "lowercase", deny_unknown_fields)]
 pub enum AccountConfig {
