@@ -6,6 +6,7 @@
 //! | `money` | | simulates payments, and compares the ledger with the provider's records |
 //! | `after_sale` | | simulates scans, returns, exchanges and disputes |
 //! | `product` | `sim` | generates every command, and checks seats and money across events and their organiser |
+//! | `provider` | | models a payment provider's charges, and checks a ledger against them |
 //! | `sim` | `sim` | simulates a whole cluster deterministically in one thread |
 //! | `procs` | `procs` | injects faults into real node processes |
 //! | `operator` | `operator` | runs the manual's operating procedures on real nodes while they sell |
@@ -25,4 +26,5 @@ pub mod money;
 pub mod operator;
 pub mod procs;
 pub mod product;
+mod provider;
 pub mod sim;

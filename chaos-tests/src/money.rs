@@ -22,10 +22,11 @@ use onsale_domain::price::ShortString;
 use onsale_domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
 use rand::{RngExt as _, SeedableRng as _};
 
-use self::provider::{Charge, ChargeKey};
+use self::provider::ChargeKey;
 pub use self::rewind::run_with_rewinds;
 use crate::fuzz::samples::{self, START_MS};
 use crate::layer1::{Rng, prices};
+use crate::provider::Charge;
 
 /// The number of times that each case occurred.
 pub type Report = BTreeMap<&'static str, u64>;

@@ -1,5 +1,5 @@
-//! A model of the payment provider's records: charges, disputes, and refunds that may fail weeks later or are made in
-//! its dashboard. The provider sends every webhook twice.
+//! Acts as the payment provider: charges, disputes, and makes refunds that may fail weeks later or come from its
+//! dashboard. It sends every webhook twice.
 
 use std::collections::BTreeMap;
 
@@ -7,13 +7,15 @@ use onsale_domain::Feature;
 use onsale_domain::after_sale::FundSource;
 use onsale_domain::command::{Command, PaymentNote, PaymentReference, Service};
 use onsale_domain::ids::OrderId;
-use onsale_domain::ledger::Account;
 use onsale_domain::price::ShortString;
 use onsale_domain::sale::PaymentTask;
 use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_payments::sandbox::{Refund, RefundState};
 use rand::RngExt as _;
 
 use super::Simulation;
+use crate::provider::Charge;
+use crate::provider::ledger::{Account, Balances};
 
 #[derive(Default)]
 pub(super) struct Provider {
@@ -29,26 +31,8 @@ pub(super) struct Checkout {
     pub old_ticket: Option<usize>,
 }
 
-struct Charge {
-    amount: i64,
-    refunds: BTreeMap<u16, i64>,
-    refunded_outside: i64,
-    is_reversed: bool,
-    dispute: Option<Dispute>,
-}
-
-impl Charge {
-    fn remaining(&self) -> i64 {
-        let disputed = self.dispute.filter(|it| it.stage != DisputeStage::Won);
-        self.amount
-            - self.refunded_outside
-            - self.refunds.values().sum::<i64>()
-            - disputed.map_or(0, |dispute| dispute.amount)
-    }
-
-    fn is_disputed(&self) -> bool {
-        self.dispute.is_some_and(|dispute| dispute.stage == DisputeStage::Open)
-    }
+fn is_disputed(charge: &Charge) -> bool {
+    charge.has_dispute(DisputeStage::Open)
 }
 
 pub(super) fn name() -> ShortString {
@@ -72,16 +56,7 @@ impl Simulation {
             let at = self.rng.random_range(0..self.provider.checkouts.len());
             let checkout = self.provider.checkouts.remove(at);
             let Checkout { order, money, .. } = checkout;
-            self.provider.charges.insert(
-                order,
-                Charge {
-                    amount: money.amount,
-                    refunds: BTreeMap::new(),
-                    refunded_outside: 0,
-                    is_reversed: false,
-                    dispute: None,
-                },
-            );
+            self.provider.charges.insert(order, Charge::new("ch", money));
             self.notify(Command::RecordCharge { order, charge: charge_name(), money, is_open: false });
             self.track_order(order, checkout.old_ticket);
         }
@@ -103,15 +78,15 @@ impl Simulation {
         let is_reversal = charge.dispute.is_none() && self.rng.random_bool(0.4);
         let refundable = self.sale.payment(order).map_or(0, Payment::refundable);
         let (amount, kind) = if is_reversal {
-            (charge.remaining(), OutsideKind::Reversal)
+            (charge.balance(), OutsideKind::Reversal)
         } else {
-            (refundable.min(charge.remaining()) / 3, OutsideKind::Refund)
+            (refundable.min(charge.balance()) / 3, OutsideKind::Refund)
         };
         if amount == 0 {
             return;
         }
-        charge.refunded_outside += amount;
-        charge.is_reversed |= is_reversal;
+        let refund = OutsideRefund { reference, amount, kind, has_failed: false };
+        charge.outside.push(refund.clone());
         *self.report.entry("reversal").or_default() += u64::from(is_reversal);
         // This also affects the orders that the payment has funded through exchanges. The model can no longer predict
         // their refunds, and a reversal voids their tickets unless nothing was left to refund.
@@ -123,7 +98,6 @@ impl Simulation {
                 model.is_valid &= !is_reversal || refundable == 0;
             }
         }
-        let refund = OutsideRefund { reference, amount, kind, has_failed: false };
         self.notify(Service::RecordOutsideRefund { order, charge: *charge_name(), refund });
     }
 
@@ -138,7 +112,7 @@ impl Simulation {
                 at_provider: false,
                 force: false,
             });
-            let is_allowed = !self.provider.charges[&order].is_disputed();
+            let is_allowed = !is_disputed(&self.provider.charges[&order]);
             self.expect_eq("whether a refund by hand is recorded", succeeded, is_allowed);
         }
     }
@@ -156,7 +130,7 @@ impl Simulation {
 
     pub(super) fn is_disputed(&self, order: OrderId) -> bool {
         let mut charges = self.provider.charges.iter();
-        charges.any(|(payment, charge)| charge.is_disputed() && self.pays_for(*payment, order))
+        charges.any(|(payment, charge)| is_disputed(charge) && self.pays_for(*payment, order))
     }
 
     /// Fails one earlier refund, and executes the refunds that are due.
@@ -165,7 +139,7 @@ impl Simulation {
         // The range includes one index past the end, so sometimes no refund fails.
         let nth = self.rng.random_range(0..=self.provider.charges.len());
         let old = self.provider.charges.iter_mut().nth(nth);
-        if let Some((order, (number, _))) = old.and_then(|(order, charge)| Some((*order, charge.refunds.pop_first()?)))
+        if let Some((order, number)) = old.and_then(|(order, charge)| Some((*order, charge.fail_refund()?)))
         {
             self.notify(Command::RecordRefund { order, charge: charge_name(), number, is_done: false });
         }
@@ -182,8 +156,9 @@ impl Simulation {
                     continue;
                 }
                 let charge = self.provider.charges.get_mut(&order).expect("a paid order");
-                let is_new_and_covered =
-                    charge.refunds.insert(number, money.amount).is_none() && charge.remaining() >= 0;
+                let is_new = charge.effective_refunds().all(|it| it.number != number);
+                charge.refunds.push(Refund { number, state: RefundState::Done, amount: money.amount });
+                let is_new_and_covered = is_new && charge.balance() >= 0;
                 self.expect_eq("whether a refund is new and covered", is_new_and_covered, true);
                 self.notify(Command::RecordRefund { order, charge: charge_name(), number, is_done: true });
             }
@@ -193,15 +168,16 @@ impl Simulation {
     /// Resolves the open dispute, or opens one if there is none.
     pub(super) fn advance_dispute(&mut self) {
         let mut charges = self.provider.charges.iter();
-        let open = charges.clone().find(|(_, charge)| charge.is_disputed());
+        let open = charges.clone().find(|(_, charge)| is_disputed(charge));
+        let is_reversed = |charge: &Charge| charge.outside.iter().any(|it| it.kind == OutsideKind::Reversal);
         let Some((&order, charge)) =
-            open.or_else(|| charges.rfind(|(_, charge)| charge.dispute.is_none() && !charge.is_reversed))
+            open.or_else(|| charges.rfind(|(_, charge)| charge.dispute.is_none() && !is_reversed(charge)))
         else {
             return;
         };
         let opened = Dispute {
             stage: DisputeStage::Open,
-            amount: charge.remaining() / self.rng.random_range(1..=2),
+            amount: charge.balance() / self.rng.random_range(1..=2),
             fee: 2_000,
         };
         let verdict = if self.rng.random() { DisputeStage::Won } else { DisputeStage::Lost };
@@ -229,7 +205,7 @@ impl Simulation {
         let paid_manually = self.sale.payment(payment).into_iter().flat_map(|it| &it.charges);
         let paid_manually: i64 = paid_manually.flat_map(|it| &it.outside_refunds().manual).map(|it| it.1.amount).sum();
         let stands = self.sale.has(Feature::PartialDisputes)
-            && self.provider.charges[&payment].remaining() > paid_manually
+            && self.provider.charges[&payment].balance() > paid_manually
             && funded
                 .iter()
                 .map(|at| &self.tickets[*at])
@@ -241,24 +217,17 @@ impl Simulation {
         }
     }
 
-    /// Settles all disputes and refunds. Of the provider's ledger accounts, only the main one may then have a balance,
-    /// which must match the provider's own records.
+    /// Settles all disputes and refunds, and compares the ledger with the provider's records.
     pub(super) fn settle_all(&mut self) {
-        if self.provider.charges.values().any(Charge::is_disputed) {
+        if self.provider.charges.values().any(is_disputed) {
             self.advance_dispute();
         }
         self.process_refunds();
         self.refund_manually();
-        let net = |charge: &Charge| charge.remaining() - charge.dispute.map_or(0, |it| it.fee);
-        let total: i64 = self.provider.charges.values().map(net).sum();
-        // The ledger does not list a balance of zero.
-        let expected = (total != 0).then_some((Account::Held { custodian: 0 }, total));
-        let balances = self.sale.ledger().balances();
-        let booked = balances.filter(|leg| leg.account.custodian().is_some());
-        self.expect_eq(
-            "the provider's balance",
-            booked.map(|leg| (leg.account, leg.amount)).collect(),
-            Vec::from_iter(expected),
-        );
+        let mut expected = Balances::default();
+        self.provider.charges.values().for_each(|charge| expected.add_charge(name().as_str(), charge));
+        // Vouchers, debts and manual refunds go through the bank, of which the model has no record.
+        let verdict = Balances::of(&self.sale).check(&expected, &[Account::Bank]);
+        self.expect_eq("the comparison with the provider", verdict, Ok(()));
     }
 }

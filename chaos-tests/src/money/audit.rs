@@ -3,26 +3,16 @@
 //! An *outside* refund is one that was made at the provider, without a request from the sale. An *unmatched* charge is
 //! money that belongs to no order and waits for staff.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 
 use onsale_domain::ids::OrderId;
-use onsale_domain::ledger::{Account, Currency};
 use onsale_domain::order::OrderState;
-use onsale_domain::{ChargeDisposition, DisputeStage, Money};
+use onsale_domain::{ChargeDisposition, DisputeStage, Money, Payment};
 
-use super::provider::{Charge, ChargeKey};
+use super::provider::ChargeKey;
 use super::{PARTNER_PAYMENT, PROVIDERS, Simulation, Violation};
-
-/// The nonzero balances by account and currency.
-#[derive(Debug, Default, PartialEq)]
-struct Balances(BTreeMap<(&'static str, Currency), i64>);
-
-impl Balances {
-    fn add(&mut self, account: &'static str, currency: Currency, amount: i64) {
-        *self.0.entry((account, currency)).or_default() += amount;
-        self.0.retain(|_, sum| *sum != 0);
-    }
-}
+use crate::provider::Charge;
+use crate::provider::ledger::{Account, Balances};
 
 impl Simulation {
     /// Fails unless `condition` holds. The error shows both sides' view of the order, and the commands that led to it.
@@ -68,7 +58,7 @@ impl Simulation {
             let message = format!("the bank has kept {balance}");
             self.require(balance == expected_balance, order, &message)?;
             self.count("paid by transfer", is_paid);
-            expected.add("bank", *b"EUR", balance);
+            expected.add(Account::Held(Payment::BANK_TRANSFER.into()), Money::new("EUR", balance));
             paying.insert(order);
         }
         for order in self.sale.orders() {
@@ -76,8 +66,7 @@ impl Simulation {
             let is_covered = paying.contains(&id) || order.payment.as_bytes() == PARTNER_PAYMENT || self.total(id) == 0;
             self.require(is_covered || !self.is_paid(id), id, "nobody has paid")?;
         }
-        let ledger = self.ledger_balances();
-        if ledger == expected { Ok(()) } else { Err(format!("the ledger has {ledger:?}, expected {expected:?}")) }
+        Balances::of(&self.sale).check(&expected, &[])
     }
 
     /// Checks that a charge pays for an order, was refunded exactly once, or is listed as unmatched. Returns whether it
@@ -95,12 +84,11 @@ impl Simulation {
             self.require(!is_polled, order, "a charge is unknown")?;
             return Ok(false);
         };
-        // The amount that the buyer has paid and not got back.
-        let net = record.balance - record.paid_manually;
+        let net = record.net();
         let is_dispute_lost = record.has_dispute(DisputeStage::Lost);
         // A refund whose request a rewind has lost counts like one from the provider's dashboard.
         // Such runs also refund single tickets, which staff pay by hand if the provider refuses.
-        let requested = record.refunds.values().map(|(amount, _)| *amount).chain([record.paid_manually]);
+        let requested = record.refunds.iter().map(|it| it.amount).chain([record.paid_manually]);
         let requested = requested.filter(|_| self.has_rewinds);
         let refunded_outside: i64 = record.outside.iter().map(|it| it.amount).chain(requested).sum();
         let has_bought = charge.disposition == ChargeDisposition::Pays;
@@ -133,38 +121,10 @@ impl Simulation {
         self.count("paid", pays);
         self.count("partial outside refund", pays && refunded_outside > 0);
         self.count("unmatched", is_unmatched);
-        let was_refunded = record.refunds.values().any(|(_, is_done)| *is_done);
-        self.count("refunded", was_refunded);
+        self.count("refunded", record.effective_refunds().next().is_some());
 
-        // The ledger is double-entry: assets and costs are positive, and money that is owed is negative. An unmatched
-        // charge of 700 is +700 at the provider and -700 in "unmatched".
-        let (currency, fee) = (record.money.currency, record.dispute.map_or(0, |it| it.fee));
-        expected.add(provider, currency, record.balance - fee);
-        expected.add("fees", currency, fee);
-        expected.add("bank", currency, -record.paid_manually);
-        expected.add("unmatched", currency, -net * i64::from(is_unmatched));
+        expected.add_charge(provider, record);
+        expected.add(Account::Unmatched, Money { amount: -net * i64::from(is_unmatched), ..record.money });
         Ok(pays)
-    }
-
-    fn ledger_balances(&self) -> Balances {
-        let (ledger, mut sums) = (self.sale.ledger(), Balances::default());
-        for leg in ledger.balances() {
-            let account = match leg.account {
-                Account::Held { custodian } => {
-                    let name = ledger.custodians()[custodian as usize].name();
-                    let provider = PROVIDERS.into_iter().find(|it| name.is(it));
-                    provider.unwrap_or("bank")
-                }
-                Account::Bank => "bank",
-                Account::ProviderCost => "fees",
-                Account::Unmatched { .. } => "unmatched",
-                // These two accounts are never among the expected balances, so any money left in them fails the audit.
-                Account::RefundsDue { .. } => "refunds due",
-                Account::Disputed { .. } => "disputed",
-                _ => continue,
-            };
-            sums.add(account, leg.currency, leg.amount);
-        }
-        sums
     }
 }

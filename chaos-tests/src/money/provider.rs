@@ -1,17 +1,17 @@
-//! A model of the payment providers' records: charges, requested refunds, refunds made in a dashboard, and disputes.
+//! Acts as the payment providers: charges buyers, answers the sale's requests, and refunds or disputes on their own.
 //!
 //! A *fact* is one command that reports part of a record to the sale. An *outside* refund is one that the sale did not
 //! request. A *stopped* refund was refused permanently, and waits for staff.
-
-use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_domain::command::{Command, Service};
 use onsale_domain::ids::OrderId;
 use onsale_domain::sale::PaymentTask;
 use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_payments::sandbox::{Refund, RefundState};
 use rand::RngExt as _;
 
 use super::{Message, PROVIDERS, Simulation, Violation, reference, short_string};
+use crate::provider::Charge;
 
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) struct ChargeKey {
@@ -26,50 +26,22 @@ impl ChargeKey {
     }
 }
 
-#[derive(Clone, Debug, Default)]
-pub(super) struct Charge {
-    pub money: Money,
-    /// The amount that the provider still holds. It is tracked independently of the other fields.
-    pub balance: i64,
-    /// The amount of each refund by its number, and whether it succeeded.
-    pub refunds: BTreeMap<u16, (i64, bool)>,
-    /// The numbers of the refunds that were refused permanently.
-    refused: BTreeSet<u16>,
-    /// The time limit for refunds has passed.
-    is_too_old: bool,
-    pub outside: Vec<OutsideRefund>,
-    pub dispute: Option<Dispute>,
-    /// The amount that staff have refunded from their own bank account.
-    pub paid_manually: i64,
-}
-
-impl Charge {
-    pub(crate) fn has_dispute(&self, stage: DisputeStage) -> bool {
-        self.dispute.is_some_and(|it| it.stage == stage)
+/// Returns the commands that report a charge, and then its refunds and dispute. `is_open` tells the sale whether the
+/// provider still accepts money for the order.
+fn facts(key: &ChargeKey, record: &Charge, is_open: bool) -> Vec<Command<'static>> {
+    let (order, money) = (OrderId(key.order), record.money);
+    let mut facts = vec![Command::RecordCharge { order, charge: Box::new(charge_name(key)), money, is_open }];
+    for refund in &record.refunds {
+        let (charge, is_done) = (Box::new(charge_name(key)), refund.state == RefundState::Done);
+        facts.push(Command::RecordRefund { order, charge, number: refund.number, is_done });
     }
-
-    /// Returns the commands that report the charge, and then its refunds and dispute. `is_open` tells the sale whether
-    /// the provider still accepts money for the order.
-    fn facts(&self, key: &ChargeKey, is_open: bool) -> Vec<Command<'static>> {
-        let (order, money) = (OrderId(key.order), self.money);
-        let mut facts = vec![Command::RecordCharge { order, charge: Box::new(charge_name(key)), money, is_open }];
-        for (&number, &(_, is_done)) in &self.refunds {
-            let charge = Box::new(charge_name(key));
-            facts.push(Command::RecordRefund { order, charge, number, is_done });
-        }
-        for refund in self.outside.iter().cloned() {
-            facts.push(Command::from(Service::RecordOutsideRefund { order, charge: charge_name(key), refund }));
-        }
-        if let Some(dispute) = self.dispute {
-            facts.push(Command::from(Service::RecordDispute { order, charge: charge_name(key), dispute }));
-        }
-        facts
+    for refund in record.outside.iter().cloned() {
+        facts.push(Command::from(Service::RecordOutsideRefund { order, charge: charge_name(key), refund }));
     }
-
-    fn add_outside_refund(&mut self, amount: i64, kind: OutsideKind) {
-        let reference = format!("re_{}", self.outside.len());
-        self.outside.push(OutsideRefund { reference, amount, kind, has_failed: false });
+    if let Some(dispute) = record.dispute {
+        facts.push(Command::from(Service::RecordDispute { order, charge: charge_name(key), dispute }));
     }
+    facts
 }
 
 pub(super) fn charge_name(key: &ChargeKey) -> ChargeName {
@@ -96,7 +68,7 @@ impl Simulation {
         let name = format!("ch_{}", self.charges_of(order, provider).count());
         let key = ChargeKey::new(order, provider, name.as_bytes());
         let record =
-            Charge { money, balance: money.amount, is_too_old: self.rng.random_bool(0.1), ..Charge::default() };
+            Charge { is_too_old: self.rng.random_bool(0.1), ..Charge::new(&name, money) };
         self.charges.insert(key, record);
         // A provider usually closes a payment after its first charge.
         if self.rng.random_bool(0.75) {
@@ -115,7 +87,7 @@ impl Simulation {
     pub(super) fn status(&self, order: u128, provider: &'static str) -> Vec<Command<'static>> {
         let is_open = !self.closed.contains(&(order, provider));
         let records = self.charges_of(order, provider);
-        let mut facts = Vec::from_iter(records.flat_map(|(key, it)| it.facts(key, is_open)));
+        let mut facts = Vec::from_iter(records.flat_map(|(key, it)| facts(key, it, is_open)));
         if facts.is_empty() && !is_open {
             facts.push(Command::ClosePayment { order: OrderId(order), provider: short_string(provider) });
         }
@@ -137,8 +109,8 @@ impl Simulation {
 
     /// Stores a changed charge. The webhooks carry its whole history, or one new fact each.
     fn update(&mut self, key: &ChargeKey, record: Charge) {
-        let old_facts = self.charges[key].facts(key, true);
-        let facts = record.facts(key, true);
+        let old_facts = facts(key, &self.charges[key], true);
+        let facts = facts(key, &record, true);
         self.charges.insert(key.clone(), record);
         if self.rng.random() {
             return self.send_webhook(key.order, &facts, true);
@@ -193,24 +165,24 @@ impl Simulation {
         }
         let mut record = self.charges[key].clone();
         // The refund's number is its idempotency key: a repeated request moves no money.
-        if let Some(&(first, is_done)) = record.refunds.get(&number) {
-            if self.has_rewinds && first != amount && is_done {
+        if let Some(&Refund { amount: first, state, .. }) = record.refund(number) {
+            if self.has_rewinds && first != amount && state == RefundState::Done {
                 self.count("refund number reused", true);
                 let (order, charge) = (OrderId(key.order), charge_name(key));
                 return Ok(vec![Service::RecordLostRefund { order, charge, number, amount: first }.into()]);
             }
             self.require(first == amount || self.has_rewinds, key.order, "a refund's amount has changed")?;
-            return Ok(record.facts(key, true));
+            return Ok(facts(key, &record, true));
         }
         // The sale may request an impossible refund only while the message that would tell it so is in flight.
-        let is_futile = amount > record.balance - record.paid_manually || record.refused.contains(&number);
+        let is_futile = amount > record.net() || record.refused.contains(&number);
         self.require(
             !is_futile || !self.is_quiet(key.order) || self.has_rewinds,
             key.order,
             "a refund is too large, or is repeated after a permanent refusal",
         )?;
-        if amount > record.balance || record.is_too_old || record.refused.contains(&number) {
-            self.count("refund overtaken", amount > record.balance);
+        if amount > record.balance() || record.is_too_old || record.refused.contains(&number) {
+            self.count("refund overtaken", amount > record.balance());
             self.count("permanent refusal", record.is_too_old);
             record.refused.insert(number);
             self.charges.insert(key.clone(), record);
@@ -219,10 +191,10 @@ impl Simulation {
         if self.rng.random_bool(0.1) {
             return Ok(refusal(key, number, false));
         }
-        let is_done = self.rng.random_bool(0.85);
-        record.refunds.insert(number, (amount, is_done));
-        record.balance -= amount * i64::from(is_done);
-        let answer = self.rng.random_bool(0.8).then(|| record.facts(key, true));
+        let state = if self.rng.random_bool(0.85) { RefundState::Done } else { RefundState::Failed };
+        record.refunds.push(Refund { number, state, amount });
+        record.refunds.sort_by_key(|it| it.number);
+        let answer = self.rng.random_bool(0.8).then(|| facts(key, &record, true));
         self.update(key, record);
         Ok(answer.unwrap_or_default())
     }
@@ -235,37 +207,26 @@ impl Simulation {
             return;
         };
         // A buyer who was refunded manually would be refunded twice, which the sale cannot prevent.
-        let has_money = record.balance > 0 && record.paid_manually == 0;
+        let has_money = record.balance() > 0 && record.paid_manually == 0;
         // Overshoot and clamp, so that a third of the changes take the whole balance.
-        let max = record.balance * 3 / 2 + 1;
-        let amount = self.rng.random_range(1..=max).min(record.balance);
+        let max = record.balance() * 3 / 2 + 1;
+        let amount = self.rng.random_range(1..=max).min(record.balance());
         match self.rng.random_range(0..8) {
             0..4 if record.has_dispute(DisputeStage::Open) => self.resolve_dispute(&mut record),
             0..2 if has_money && record.dispute.is_none() => {
-                record.balance -= amount;
                 record.dispute = Some(Dispute { stage: DisputeStage::Open, amount, fee: 150 });
             }
-            2..5 if has_money => {
-                record.balance -= amount;
-                record.add_outside_refund(amount, OutsideKind::Refund);
-            }
+            2..5 if has_money => record.add_outside_refund(amount, OutsideKind::Refund),
             // A dashboard refund fails afterwards.
             5 => {
                 let can_fail = |it: &&mut OutsideRefund| it.kind == OutsideKind::Refund && !it.has_failed;
                 if let Some(refund) = record.outside.iter_mut().find(can_fail) {
                     refund.has_failed = true;
-                    record.balance += refund.amount;
                     self.count("outside refund failed", true);
                 }
             }
             // A refund that the sale requested fails afterwards.
-            _ => {
-                if let Some((amount, is_done)) = record.refunds.values_mut().find(|(_, is_done)| *is_done) {
-                    *is_done = false;
-                    record.balance += *amount;
-                    self.count("refund failed later", true);
-                }
-            }
+            _ => self.count("refund failed later", record.fail_refund().is_some()),
         }
         self.update(&key, record);
     }
@@ -274,7 +235,6 @@ impl Simulation {
         let Some(opened) = record.dispute else { return };
         // The amount that the buyer wins: nothing, a fifth or everything.
         let amount = [0, opened.amount / 5, opened.amount][self.rng.random_range(0..3)];
-        record.balance += opened.amount - amount;
         record.dispute = Some(if amount == 0 {
             Dispute { stage: DisputeStage::Won, ..opened }
         } else {

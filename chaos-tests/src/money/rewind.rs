@@ -1,21 +1,21 @@
 //! Loses the end of the sale's log while payments, refunds and disputes are in flight, and repairs that with the node's
 //! own comparison. In the end, every buyer must have tickets or their money, and never both.
 
-use onsale_domain::Sale;
+use onsale_domain::{Payment, Sale};
 use onsale_domain::command::Command;
 use onsale_domain::exchange::queries::EventQuery as _;
 use onsale_domain::ids::OrderId;
 use onsale_domain::payment_records::GetPaymentRecords;
-use onsale_domain::{DisputeStage, OutsideKind, Payment};
 use onsale_engine::providers::comparison::Gap;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use onsale_payments::PaymentId;
-use onsale_payments::sandbox::{self, DisputeState, PaymentStatus, RefundState};
+use onsale_payments::sandbox::PaymentStatus;
 use onsale_proto::log::v1::ProviderFindingKind;
 use rand::RngExt as _;
 
-use super::provider::{Charge, ChargeKey, charge_name};
+use super::provider::{ChargeKey, charge_name};
 use super::{PROVIDERS, Report, Simulation, Violation};
+use crate::provider::Charge;
 
 /// Runs `rewinds` rounds, each of which keeps some steps and loses others. With an odd seed, sales resume before the
 /// comparison, as they do when a provider publishes late.
@@ -75,9 +75,9 @@ impl Simulation {
             let Some(charge) = paying.filter(|it| it.reference.as_bytes() == key.reference) else {
                 continue;
             };
-            if self.is_paid(key.order) && record.outside.is_empty() && record.dispute.is_none() {
+            if self.is_paid(key.order) && !record.is_changed_outside() {
                 let has_lost_refund = !charge.outside_refunds().lost.is_empty();
-                let is_right = record.balance - record.paid_manually == self.total(key.order);
+                let is_right = record.net() == self.total(key.order);
                 self.require(is_right, key.order, "the buyer has a ticket and its money, or neither")?;
                 self.count("lost return", has_lost_refund);
             }
@@ -96,7 +96,7 @@ impl Simulation {
             let charge = charges.find(|it| it.reference == name.reference && payment.provider_of(it) == name.provider);
             charge?.requested_under(*number)
         });
-        paid.zip(owed).is_some_and(|((_, paid), owed)| paid.refunds.get(number).is_some_and(|it| it.0 == owed.amount))
+        paid.zip(owed).is_some_and(|((_, paid), owed)| paid.refund(*number).is_some_and(|it| it.amount == owed.amount))
     }
 
     fn repair(&mut self, providers: &Providers) -> Result<(), Violation> {
@@ -132,38 +132,6 @@ impl Simulation {
         let mut charges = payments.iter().flatten().flat_map(|it| &it.charges);
         let recorded =
             charges.find(|it| it.provider.is(key.provider) && it.charge.reference.as_bytes() == key.reference);
-        providers.gaps(provider, (&status, &as_reported(key, record)), recorded).map_err(|error| error.to_string())
-    }
-}
-
-fn as_reported(key: &ChargeKey, record: &Charge) -> sandbox::Charge {
-    let state = |is_done| if is_done { RefundState::Done } else { RefundState::Failed };
-    let refunds = record.refunds.iter();
-    let refunds =
-        refunds.map(|(&number, &(amount, is_done))| sandbox::Refund { number, state: state(is_done), amount });
-    let outside = record.outside.iter().map(|it| sandbox::OutsideRefund {
-        id: it.reference.clone(),
-        state: state(!it.has_failed),
-        amount: it.amount,
-        overlaps_dispute: it.kind == OutsideKind::Reversal,
-        is_reversal: it.kind == OutsideKind::Reversal,
-    });
-    let dispute = record.dispute.map(|it| sandbox::Dispute {
-        state: match it.stage {
-            DisputeStage::Open => DisputeState::Open,
-            DisputeStage::Won => DisputeState::Won,
-            DisputeStage::Lost => DisputeState::Lost,
-        },
-        amount: it.amount,
-        fee: it.fee,
-    });
-    sandbox::Charge {
-        id: String::from_utf8_lossy(&key.reference).into_owned(),
-        amount: record.money.amount,
-        currency: record.money.currency().to_owned(),
-        refunds: refunds.collect(),
-        dispute,
-        outside: outside.collect(),
-        ..sandbox::Charge::default()
+        providers.gaps(provider, (&status, &record.report()), recorded).map_err(|error| error.to_string())
     }
 }

@@ -14,10 +14,11 @@ use std::time::Duration;
 
 use ledger::ProviderLedger;
 use onsale_cluster::types::NodeId;
+use onsale_domain::Money;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig};
 use onsale_payments::PaymentId;
-use onsale_payments::sandbox::{Charge, CreateRefund, PaymentRequest, RefundState};
+use onsale_payments::sandbox::{CreateRefund, PaymentRequest, RefundState};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::time::sleep;
@@ -29,6 +30,7 @@ use super::coverage::{Activity, Counts};
 use super::http;
 use super::plan::{Plan, THEATRE};
 use super::trace::Trace;
+use crate::provider::Charge;
 
 /// The provider's name on the simulated network, and in the nodes' configuration.
 pub(crate) const HOST: &str = "bank";
@@ -258,7 +260,7 @@ impl Provider {
             Event::Charge { id, amount, currency } => {
                 self.trace("charge", format_args!("{id} {amount} {currency}"));
                 let is_debit = bank.ledger.status(id).is_processing;
-                bank.add_charge(id, amount, currency);
+                bank.add_charge(id, Money::new(&currency, amount));
                 bank.notify(now_ms, id);
                 // Nodes poll a pending debit so rarely that the run could end first, so this webhook must not be lost.
                 if is_debit {
@@ -286,7 +288,7 @@ impl Provider {
                 let id = PaymentId { event, order };
                 self.trace("stray", format_args!("{id}"));
                 bank.ledger.expect_charges(id, 1, false);
-                bank.add_charge(id, 700, "EUR".to_owned());
+                bank.add_charge(id, Money::new("EUR", 700));
                 // No node will poll an unknown payment, so this webhook must not be lost.
                 bank.notify_reliably(now_ms, id);
                 bank.schedule(now_ms, 8_000..30_000, Event::UnmatchedCharge);
@@ -342,10 +344,9 @@ impl ProviderState {
         self.queue.insert((at_ms, self.sequence), event);
     }
 
-    fn add_charge(&mut self, id: PaymentId, amount: i64, currency: String) {
+    fn add_charge(&mut self, id: PaymentId, money: Money) {
         self.sequence += 1;
-        let charge = Charge { id: format!("ch_{}", self.sequence), amount, currency, ..Charge::default() };
-        self.ledger.add_charge(id, charge);
+        self.ledger.add_charge(id, Charge::new(&format!("ch_{}", self.sequence), money));
     }
 
     fn count(&mut self, activity: Activity) {
@@ -369,9 +370,7 @@ mod tests {
         let mut ledger = ProviderLedger::default();
         ledger.expect_charges(id, 2, false);
         for number in 1..=2 {
-            let charge =
-                Charge { id: format!("ch_{number}"), amount: 500, currency: "EUR".into(), ..Charge::default() };
-            ledger.add_charge(id, charge);
+            ledger.add_charge(id, Charge::new(&format!("ch_{number}"), Money::new("EUR", 500)));
         }
         let body = serde_json::to_vec(&ledger.status(id)).expect("JSON");
         let timestamp = (START_MS / 1_000).to_string();

@@ -6,7 +6,6 @@ use onsale_payments::PaymentId;
 use onsale_payments::sandbox::{CHANGES, ChangesPage, CreateRefund, PAYMENTS, REFUNDS, RefundState};
 use rand::RngExt as _;
 
-use super::ledger::is_reversed_outside;
 use super::{Event, Provider, ProviderState, SECRET};
 use crate::sim::coverage::Activity;
 use crate::sim::http::Reply;
@@ -96,7 +95,7 @@ impl ProviderState {
         let is_new = self.ledger.refund(id, &request, state)?;
         // If a charge was also reversed outside the sale, the sale may have replaced this refund and stopped polling
         // for it. Only a webhook that is sure to arrive then reports it.
-        if is_new && (self.ledger.status(id).charges.iter()).any(is_reversed_outside) {
+        if is_new && self.ledger.is_changed_outside(id) {
             self.notify_reliably(now_ms, id);
         }
         if let (true, Some(state)) = (is_new, later_state) {

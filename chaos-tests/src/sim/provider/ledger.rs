@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use onsale_domain::{Dispute, DisputeStage, OutsideKind};
 use onsale_payments::PaymentId;
-use onsale_payments::sandbox::{
-    Charge, CreateRefund, Dispute, DisputeState, OutsideRefund, PaymentStatus, Refund, RefundState,
-};
+use onsale_payments::sandbox::{CreateRefund, PaymentStatus, Refund, RefundState};
+
+use crate::provider::Charge;
 
 #[derive(Clone, Debug, Default)]
 pub struct ProviderLedger {
@@ -22,11 +23,6 @@ pub(crate) struct Account {
     pending_charges: u32,
     is_closed: bool,
     is_debit: bool,
-}
-
-/// Returns whether money has left a charge without a node asking for it.
-pub(crate) fn is_reversed_outside(charge: &Charge) -> bool {
-    charge.dispute.is_some() || !charge.outside.is_empty()
 }
 
 impl Account {
@@ -46,7 +42,7 @@ impl ProviderLedger {
         let charges = self.accounts.values().flat_map(|account| &account.charges);
         let parts = charges.flat_map(|charge| {
             let refunds = charge.refunds.iter();
-            refunds.filter(|refund| refund.state == RefundState::Done && refund.amount < charge.amount)
+            refunds.filter(|refund| refund.state == RefundState::Done && refund.amount < charge.money.amount)
         });
         parts.count() as u64
     }
@@ -86,24 +82,22 @@ impl ProviderLedger {
     /// Refunds `1 / divisor` of the first charge's remainder, as staff would in the provider's dashboard. Returns
     /// whether there was enough left.
     pub(crate) fn refund_outside(&mut self, id: PaymentId, divisor: i64) -> bool {
-        let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() >= divisor) else {
+        let Some(charge) = self.first_charge(id).filter(|it| it.balance() >= divisor) else {
             return false;
         };
-        charge.outside.push(OutsideRefund {
-            id: format!("re_{}", charge.outside.len()),
-            state: RefundState::Done,
-            amount: charge.remaining_amount() / divisor,
-            is_reversal: false,
-            overlaps_dispute: false,
-        });
+        charge.add_outside_refund(charge.balance() / divisor, OutsideKind::Refund);
         true
     }
 
     pub(crate) fn open_dispute(&mut self, id: PaymentId) {
-        if let Some(charge) = self.first_charge(id).filter(|it| it.remaining_amount() > 0) {
-            let (state, amount) = (DisputeState::Open, charge.remaining_amount());
-            charge.dispute = Some(Dispute { state, amount, fee: 0 });
+        if let Some(charge) = self.first_charge(id).filter(|it| it.balance() > 0) {
+            charge.dispute = Some(Dispute { stage: DisputeStage::Open, amount: charge.balance(), fee: 0 });
         }
+    }
+
+    /// Returns whether any charge of a payment has a dispute or a refund that no node has requested.
+    pub(crate) fn is_changed_outside(&self, id: PaymentId) -> bool {
+        self.accounts.get(&id).is_some_and(|it| it.charges.iter().any(Charge::is_changed_outside))
     }
 
     /// Gives the buyer a fifth of the disputed amount, and returns whether there was a dispute.
@@ -111,7 +105,7 @@ impl ProviderLedger {
         let Some(dispute) = self.first_charge(id).and_then(|it| it.dispute.as_mut()) else {
             return false;
         };
-        (dispute.state, dispute.amount) = (DisputeState::Lost, dispute.amount / 5);
+        (dispute.stage, dispute.amount) = (DisputeStage::Lost, dispute.amount / 5);
         true
     }
 
@@ -124,7 +118,7 @@ impl ProviderLedger {
         PaymentStatus {
             payment: id.to_string(),
             is_open: account.is_none_or(Account::is_open),
-            charges: account.map_or_else(Vec::new, |account| account.charges.clone()),
+            charges: account.into_iter().flat_map(|it| &it.charges).map(Charge::report).collect(),
             is_processing: account.is_some_and(|it| it.is_debit && it.is_open()),
             refusal: account
                 .filter(|it| it.is_debit && !it.is_open() && it.charges.is_empty())
@@ -139,15 +133,14 @@ impl ProviderLedger {
     pub fn refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) -> Option<bool> {
         let account = self.accounts.get_mut(&id)?;
         let mut charges = account.charges.iter_mut();
-        let charge = charges.find(|charge| charge.id == request.charge)?;
-        let mut existing = charge.refunds.iter();
-        if existing.any(|refund| refund.number == request.number) {
+        let charge = charges.find(|charge| charge.reference == request.charge)?;
+        if charge.refund(request.number).is_some() {
             return Some(false);
         }
-        let amount = request.amount.unwrap_or(charge.amount);
-        if amount > charge.remaining_amount() {
+        let amount = request.amount.unwrap_or(charge.money.amount);
+        if amount > charge.balance() {
             // The sale may not know of the dispute or dashboard refund yet.
-            if is_reversed_outside(charge) {
+            if charge.is_changed_outside() {
                 return Some(false);
             }
             let violation = format!("{} of payment {id} is refunded twice", request.charge);
@@ -162,7 +155,7 @@ impl ProviderLedger {
     pub(crate) fn end_refund(&mut self, id: PaymentId, request: &CreateRefund, state: RefundState) {
         let charges = self.accounts.get_mut(&id).map(|it| &mut it.charges);
         let mut charges = charges.into_iter().flatten();
-        let charge = charges.find(|charge| charge.id == request.charge);
+        let charge = charges.find(|charge| charge.reference == request.charge);
         let mut refunds = charge.into_iter().flat_map(|charge| &mut charge.refunds);
         if let Some(refund) = refunds.find(|refund| refund.number == request.number) {
             refund.state = state;
@@ -179,7 +172,7 @@ mod tests {
     fn charged_ledger() -> ProviderLedger {
         let mut ledger = ProviderLedger::default();
         ledger.expect_charges(ID, 1, false);
-        let charge = Charge { id: "ch_1".into(), amount: 500, currency: "EUR".into(), ..Charge::default() };
+        let charge = Charge::new("ch_1", onsale_domain::Money::new("EUR", 500));
         assert!(ledger.status(ID).is_open, "a charge is pending");
         ledger.add_charge(ID, charge);
         ledger

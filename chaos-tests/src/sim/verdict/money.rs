@@ -4,15 +4,16 @@
 use std::collections::BTreeMap;
 
 use onsale_domain::ids::OrderId;
-use onsale_domain::ledger::{Account, Leg};
 use onsale_domain::order::{Order, OrderState};
 use onsale_domain::price::Limits;
 use onsale_domain::{Charge, ChargeDisposition, Money, Payment, Sale};
-use onsale_payments::sandbox::{Charge as ProviderCharge, Refund, RefundState};
 
 use super::Replica;
+use crate::provider::Charge as ProviderCharge;
+use crate::provider::ledger::{Account, Balances};
 use crate::sim::plan::{Plan, THEATRE};
-use crate::sim::provider::ledger::{ProviderLedger, is_reversed_outside};
+use crate::sim::provider::HOST;
+use crate::sim::provider::ledger::ProviderLedger;
 use crate::sim::setup::prices::COUPON_OFF;
 use crate::sim::shop::history::History;
 
@@ -27,7 +28,7 @@ pub struct MoneyView {
     orders: Vec<PaidOrder>,
     /// Keyed by the ID of the discount rule.
     discounts: BTreeMap<String, DiscountUsage>,
-    balances: Vec<Leg>,
+    balances: Balances,
     /// Whether a payment is open, a refund is owed, or a cancelled event still has orders to refund.
     pub is_due: bool,
 }
@@ -100,7 +101,7 @@ impl MoneyView {
         Some(MoneyView {
             orders: orders.collect(),
             discounts: discount_usage(sale),
-            balances: sale.ledger().balances().collect(),
+            balances: Balances::of(sale),
             is_due: sale.has_payments_due() || sale.orders_to_sweep() > 0,
             payments,
         })
@@ -121,36 +122,14 @@ impl MoneyView {
         self.orders.iter().find(|order| order.id == id)
     }
 
-    /// Compares the provider's account in the sale's ledger with the provider's own ledger, in each currency.
-    fn reconcile(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
-        let mut errors = Vec::new();
-        // By currency: what the provider holds, minus what the sale believes it holds.
-        let mut excess: BTreeMap<String, i64> = BTreeMap::new();
-        let accounts = ledger.accounts().filter(|(id, _)| id.event == sale);
-        for actual in accounts.flat_map(|(_, account)| &account.charges) {
-            *excess.entry(actual.currency.clone()).or_default() += actual.remaining_amount();
-        }
-        for leg in &self.balances {
-            let (currency, amount) = (leg.currency, leg.amount);
-            let currency = Money { currency, amount }.currency().to_owned();
-            match leg.account {
-                Account::Held { .. } => *excess.entry(currency).or_default() -= amount,
-                // Everything has settled by now, so these accounts must have no balance.
-                Account::RefundsDue { .. } | Account::Disputed { .. } => {
-                    errors.push(format!("money is still in flight: {leg:?}"))
-                }
-                _ => {}
-            }
-        }
-        if excess.values().any(|amount| *amount != 0) {
-            errors.push(format!("the provider has {excess:?} more than the sale's ledger"));
-        }
-        errors
-    }
-
     /// Returns the discrepancies between this replica and the provider.
     fn compare(&self, sale: u64, ledger: &ProviderLedger) -> Vec<String> {
-        let mut errors = self.reconcile(sale, ledger);
+        let mut expected = Balances::default();
+        for (_, account) in ledger.accounts().filter(|(id, _)| id.event == sale) {
+            account.charges.iter().for_each(|charge| expected.add_charge(HOST, charge));
+        }
+        // The simulation has no bank, and `charge_error` checks unmatched money.
+        let mut errors = Vec::from_iter(self.balances.check(&expected, &[Account::Bank, Account::Unmatched]).err());
         if sale == THEATRE {
             // The theatre's charges are refunded in parts and pay for several orders. The `tickets` module checks them.
             return errors;
@@ -164,7 +143,7 @@ impl MoneyView {
         }
         for (id, account) in ledger.accounts().filter(|(id, _)| id.event == sale) {
             for actual in &account.charges {
-                let charge = recorded.remove(&(id.order, actual.id.clone()));
+                let charge = recorded.remove(&(id.order, actual.reference.clone()));
                 let order = self.order(OrderId(id.order));
                 if let Some(error) = charge_error(actual, charge, order) {
                     errors.push(format!("{actual:?} for order {:x}: {error}", id.order));
@@ -179,7 +158,7 @@ impl MoneyView {
         for PaidOrder { id, total, reference, .. } in &self.orders {
             let mut accounts = ledger.accounts();
             let has_paid = accounts.any(|(paid, account)| {
-                paid.order == id.0 && account.charges.iter().any(|actual| actual.id == *reference)
+                paid.order == id.0 && account.charges.iter().any(|actual| actual.reference == *reference)
             });
             if *total > 0 && reference != PARTNER_REFERENCE && !has_paid {
                 let order = id.0;
@@ -198,39 +177,36 @@ fn charge_error(actual: &ProviderCharge, charge: Option<&Charge>, order: Option<
     let Some(charge) = charge else {
         return Some("the sale has no record of it");
     };
-    let money = (charge.money.amount, charge.money.currency());
-    if money != (actual.amount, actual.currency.as_str()) {
+    if charge.money != actual.money {
         return Some("the sale recorded another amount");
     }
-    if is_reversed_outside(actual) {
+    if actual.is_changed_outside() {
         // The money was refunded or disputed directly at the provider, so refunds cannot be counted. Instead, some
         // money must remain if and only if the sale still counts on it.
         let pays = charge.disposition == ChargeDisposition::Pays && order.is_some();
         let expects_money = pays || charge.unmatched() > 0;
         let is_right = if expects_money {
-            let keeps_rest = charge.is_lost_in_part() && actual.remaining_amount() == actual.amount - charge.refunded();
-            actual.remaining_amount() > 0 && (actual.dispute.is_none() || keeps_rest)
+            let keeps_rest = charge.is_lost_in_part() && actual.balance() == actual.money.amount - charge.refunded();
+            actual.balance() > 0 && (actual.dispute.is_none() || keeps_rest)
         } else {
-            actual.remaining_amount() == 0
+            actual.balance() == 0
         };
         return (!is_right).then_some("its remainder does not match its order");
     }
     let paid_for = order.filter(|_| charge.disposition == ChargeDisposition::Pays);
     if !charge.outside_refunds().withdrawn.is_empty() || paid_for.is_some_and(|it| it.has_returns) {
         // The sale had lost a refund, or made a partial one. For each ticket, the buyer has either it or its money.
-        let is_right = actual.remaining_amount() == paid_for.map_or(0, |it| it.total);
+        let is_right = actual.balance() == paid_for.map_or(0, |it| it.total);
         return (!is_right).then_some("after a lost or partial refund, its remainder is not the price of its tickets");
     }
-    let is_effective = |refund: &Refund| refund.state != RefundState::Failed;
-    let refunds = actual.refunds.iter().filter(|refund| is_effective(refund));
     // Compare what the sale did with the charge against the provider's number of refunds that did not fail: one for a
     // refunded charge, and none for a charge that pays for an order or waits for staff.
-    match (charge.disposition, refunds.count()) {
+    match (charge.disposition, actual.effective_refunds().count()) {
         (ChargeDisposition::Refunded, 1) | (ChargeDisposition::Unmatched, 0) => None,
         (ChargeDisposition::Pays, 0) => match order {
             None => Some("it pays for an order that is not there"),
-            Some(order) if order.reference != actual.id => Some("the order is paid otherwise"),
-            Some(order) if (order.total, CURRENCY) != money => Some("the order costs another amount"),
+            Some(order) if order.reference != actual.reference => Some("the order is paid otherwise"),
+            Some(order) if Money::new(CURRENCY, order.total) != charge.money => Some("the order costs another amount"),
             Some(_) => None,
         },
         (ChargeDisposition::Owed, _) => Some("it was never refunded"),
