@@ -9,6 +9,7 @@
 //! | `provider` | | models a payment provider's charges, and checks a ledger against them |
 //! | `sim` | `sim` | simulates a whole cluster deterministically in one thread |
 //! | `procs` | `procs` | injects faults into real node processes |
+//! | `response` | | interprets the gRPC responses to the buyers of `sim` and `procs` |
 //! | `operator` | `operator` | runs the manual's operating procedures on real nodes while they sell |
 //! | `history` | `judge` | checks histories of client calls for linearizability |
 //! | `fuzz` | `fuzz` | fuzzes parsers, with the same targets as `cargo fuzz` |
@@ -27,4 +28,5 @@ pub mod operator;
 pub mod procs;
 pub mod product;
 mod provider;
+mod response;
 pub mod sim;

@@ -139,8 +139,7 @@ impl Simulation {
         // The range includes one index past the end, so sometimes no refund fails.
         let nth = self.rng.random_range(0..=self.provider.charges.len());
         let old = self.provider.charges.iter_mut().nth(nth);
-        if let Some((order, number)) = old.and_then(|(order, charge)| Some((*order, charge.fail_refund()?)))
-        {
+        if let Some((order, number)) = old.and_then(|(order, charge)| Some((*order, charge.fail_refund()?))) {
             self.notify(Command::RecordRefund { order, charge: charge_name(), number, is_done: false });
         }
         for due in self.sale.payments_due(0, usize::MAX, |_, _| true) {
@@ -175,11 +174,8 @@ impl Simulation {
         else {
             return;
         };
-        let opened = Dispute {
-            stage: DisputeStage::Open,
-            amount: charge.balance() / self.rng.random_range(1..=2),
-            fee: 2_000,
-        };
+        let opened =
+            Dispute { stage: DisputeStage::Open, amount: charge.balance() / self.rng.random_range(1..=2), fee: 2_000 };
         let verdict = if self.rng.random() { DisputeStage::Won } else { DisputeStage::Lost };
         // An open dispute gets the verdict. Otherwise the charge gets a newly opened dispute.
         let mut dispute = charge.dispute.map_or(opened, |it| Dispute { stage: verdict, ..it });

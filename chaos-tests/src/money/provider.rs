@@ -1,4 +1,4 @@
-//! Acts as the payment providers: charges buyers, answers the sale's requests, and refunds or disputes on their own.
+//! Acts as the payment providers: charges buyers, answers the sale, and makes refunds and disputes of their own.
 //!
 //! A *fact* is one command that reports part of a record to the sale. An *outside* refund is one that the sale did not
 //! request. A *stopped* refund was refused permanently, and waits for staff.
@@ -67,8 +67,7 @@ impl Simulation {
         }
         let name = format!("ch_{}", self.charges_of(order, provider).count());
         let key = ChargeKey::new(order, provider, name.as_bytes());
-        let record =
-            Charge { is_too_old: self.rng.random_bool(0.1), ..Charge::new(&name, money) };
+        let record = Charge { is_too_old: self.rng.random_bool(0.1), ..Charge::new(&name, money) };
         self.charges.insert(key, record);
         // A provider usually closes a payment after its first charge.
         if self.rng.random_bool(0.75) {

@@ -1,11 +1,11 @@
 //! Loses the end of the sale's log while payments, refunds and disputes are in flight, and repairs that with the node's
 //! own comparison. In the end, every buyer must have tickets or their money, and never both.
 
-use onsale_domain::{Payment, Sale};
 use onsale_domain::command::Command;
 use onsale_domain::exchange::queries::EventQuery as _;
 use onsale_domain::ids::OrderId;
 use onsale_domain::payment_records::GetPaymentRecords;
+use onsale_domain::{Payment, Sale};
 use onsale_engine::providers::comparison::Gap;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use onsale_payments::PaymentId;

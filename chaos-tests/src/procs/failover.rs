@@ -10,6 +10,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::{Duration, Instant};
 
 use onsale_cluster::components::WallClock;
+use onsale_tools::load::Line;
 use onsale_tools::load::connect::MachineClock;
 use onsale_tools::load::keys::IdGenerator;
 use rand::rngs::StdRng;
@@ -21,7 +22,7 @@ use super::fault::Kind;
 use super::harness::{Harness, RunResult};
 use super::scenario::Options;
 use super::shop::ShopContext;
-use super::shop::buyer::best_available;
+use super::shop::buyer::SEATED;
 use super::shop::call::{FinalOutcome, RetryPolicy, WriteRequest};
 use super::summary::Report;
 use super::{BoxError, box_error};
@@ -139,7 +140,7 @@ impl Purchase {
         let [hold, order, pay, cancel] = self.ids;
         let (hold_id, order_id) = (Id(hold), Id(order));
         let place = WriteRequest {
-            lines: best_available(1),
+            lines: vec![Line::best_in(SEATED, 1)],
             ttl_s: HOLD_S,
             ..self.request(hold, Call::Place { hold: hold_id })
         };

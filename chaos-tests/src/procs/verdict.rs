@@ -12,8 +12,7 @@ use onsale_domain::order::OrderState;
 use onsale_domain::outcome::SeatRuns;
 use onsale_domain::state::SaleState;
 use onsale_proto::log::v1::SaleSnapshot;
-use onsale_tools::demo::audit::{self, Replica};
-use onsale_tools::demo::ledger::ConfirmedOrder;
+use onsale_tools::audit::{self, ConfirmedOrder, OrderView, Promise, Replica};
 use onsale_tools::load;
 use prost::Message as _;
 
@@ -54,7 +53,7 @@ const READ_ATTEMPTS: usize = 10;
 /// The number of concurrent order reads.
 const READERS: usize = 16;
 
-/// One replica of a sale, decoded independently by the demo's audit (`replica`) and by the product (`state`).
+/// One replica of a sale, decoded independently by the audit (`replica`) and by the product (`state`).
 struct ReplicaDump {
     replica: Replica,
     state: SaleState,
@@ -213,7 +212,7 @@ fn runs(seats: &SeatRuns) -> Vec<Run> {
     runs.map(|run| Run(run.section, run.first, run.count)).collect()
 }
 
-/// Compares the acknowledged orders with each replica, using the demo's audit.
+/// Compares the acknowledged orders with each replica.
 fn audit_replicas(event: u64, dumps: &[ReplicaDump], orders: &BTreeMap<(u64, Id), AckedOrder>, verdict: &mut Verdict) {
     let event_orders = orders.iter().filter(|((sale, _), _)| *sale == event);
     // A cancellation may have taken effect even without a response, so only orders that nobody tried to cancel must
@@ -240,15 +239,21 @@ fn audit_replicas(event: u64, dumps: &[ReplicaDump], orders: &BTreeMap<(u64, Id)
     for ((_, order), acked) in event_orders.filter(|(_, acked)| acked.cancel_tried) {
         for dump in dumps {
             let stored = dump.state.orders.iter().find(|it| it.id.0 == order.0);
-            if stored.is_none_or(|it| runs(&it.seats) != acked.seats) {
+            let found = stored.map(|it| OrderView {
+                is_paid: it.state == OrderState::Paid,
+                seats: runs(&it.seats).iter().map(to_load).collect(),
+            });
+            if let Err(breach) = promise(acked).check(found.as_ref()) {
                 verdict.lost += 1;
-                let node = dump.replica.node;
-                verdict.violations.push(format!(
-                    "sale {event}: possibly cancelled order {order} is missing or altered on node {node}"
-                ));
+                verdict.violations.push(format!("sale {event}: order {order} on node {} {breach}", dump.replica.node));
             }
         }
     }
+}
+
+fn promise(acked: &AckedOrder) -> Promise {
+    let seats = acked.seats.iter().map(to_load).collect();
+    if acked.cancel_tried { Promise::MaybeCancelled(seats) } else { Promise::Paid(seats) }
 }
 
 fn capacity((number, planes): (usize, &SectionPlanes)) -> Option<(u16, u32)> {
@@ -299,19 +304,12 @@ async fn read_chunk(harness: &Harness, orders: &[(&(u64, Id), &AckedOrder)], nod
                 Err(_) => tokio::time::sleep(POLL_INTERVAL).await,
             }
         }
-        let text = match read {
-            None => "cannot be read".to_owned(),
-            Some(None) => "is unknown".to_owned(),
-            Some(Some((paid, seats))) => {
-                let same = seats == acked.seats && (paid || acked.cancel_tried);
-                if same {
-                    continue;
-                } else {
-                    format!("is {seats:?} (paid: {paid}), not {:?}", acked.seats)
-                }
-            }
+        let text = match read.map(|found| promise(acked).check(found.as_ref())) {
+            None => "was acknowledged and cannot be read".to_owned(),
+            Some(Err(breach)) => breach.to_string(),
+            Some(Ok(())) => continue,
         };
-        violations.push(format!("sale {sale}: the acknowledged order {order} {text}"));
+        violations.push(format!("sale {sale}: order {order} {text}"));
     }
     violations
 }

@@ -7,6 +7,7 @@ use std::ops::Range;
 use onsale_domain::inventory::{self, Inventory, Pass, Slot};
 use onsale_domain::policy::Policy;
 use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_tools::load::Run;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 
@@ -14,7 +15,7 @@ use super::computer::START_MS;
 use super::coverage::{Activity, Counts};
 use super::plan::Plan;
 use super::setup::seated;
-use super::shop::history::{History, Intent, Line, Outcome, Run};
+use super::shop::history::{History, Intent, Line, Outcome};
 
 /// The event ID.
 pub(crate) const SALE: u64 = 4_900;
@@ -154,8 +155,8 @@ fn is_complete(line: &Line, runs: &[Run]) -> bool {
     };
     let mut places = BTreeMap::<u32, Vec<u32>>::new();
     for run in runs {
-        let seats = places.entry(run.section).or_default();
-        seats.extend(run.first..run.first + run.count);
+        let seats = places.entry(run.section.into()).or_default();
+        seats.extend(run.first..run.first + u32::from(run.count));
         seats.sort_unstable();
     }
     // Every expected section, and no other, must have the same `quantity` seats.
@@ -170,7 +171,7 @@ mod tests {
 
     #[test]
     fn ticket_is_complete_only_with_exactly_its_places() {
-        let has = |line: &Line, runs: &[(u32, u32, u32)]| {
+        let has = |line: &Line, runs: &[(u16, u32, u16)]| {
             let runs = runs.iter().map(|&(section, first, count)| Run { section, first, count });
             is_complete(line, &runs.collect::<Vec<_>>())
         };

@@ -13,11 +13,13 @@ use onsale_cluster::types::NodeId;
 use onsale_domain::Sale;
 use onsale_domain::ids::SaleId;
 use onsale_domain::state::SaleState;
+use onsale_tools::audit::{OrderView, Promise};
+use onsale_tools::load::Run;
 
 use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
 use super::plan::{Plan, THEATRE};
-use super::shop::history::{CallRecord, History, Intent, OrderView, Outcome, Receipt, Run};
+use super::shop::history::{CallRecord, History, Intent, Outcome, Receipt};
 use crate::product::{fixture, oracle};
 use money::MoneyView;
 use rooms::RoomView;
@@ -209,25 +211,15 @@ fn order_error(call: &CallRecord, view: Option<&Option<OrderView>>, cancel: Opti
     let Some(view) = view else {
         return Some("was not read".into());
     };
-    match (&call.outcome, view) {
-        (Outcome::Done(_), None) => Some("was acknowledged and is not there".into()),
-        (Outcome::Done(receipt), Some(view)) if sorted(&receipt.seats) != sorted(&view.seats) => {
-            let (expected, actual) = (&receipt.seats, &view.seats);
-            Some(format!("was sold {expected:?} but has {actual:?}"))
-        }
-        (Outcome::Done(_), Some(view)) => match cancel {
-            None | Some(Outcome::Failed(_) | Outcome::Rejected(_)) if !view.is_paid => {
-                Some("was acknowledged and is cancelled".into())
-            }
-            Some(Outcome::Done(_)) if view.is_paid => Some("is paid after an acknowledged cancellation".into()),
-            _ => None,
-        },
-        (Outcome::Rejected(reason) | Outcome::Failed(reason), Some(_)) => {
-            Some(format!("exists, but was refused with {reason}"))
-        }
-        // A buyer who got no definite response cannot expect either result.
-        (Outcome::Rejected(_) | Outcome::Failed(_), None) | (Outcome::Unknown, _) => None,
-    }
+    let promise = match (&call.outcome, cancel) {
+        (Outcome::Done(receipt), Some(Outcome::Done(_))) => Promise::Cancelled(sorted(&receipt.seats)),
+        (Outcome::Done(receipt), Some(Outcome::Unknown)) => Promise::MaybeCancelled(sorted(&receipt.seats)),
+        (Outcome::Done(receipt), _) => Promise::Paid(sorted(&receipt.seats)),
+        (Outcome::Rejected(_) | Outcome::Failed(_), _) => Promise::Refused,
+        (Outcome::Unknown, _) => return None,
+    };
+    let view = view.as_ref().map(|it| OrderView { is_paid: it.is_paid, seats: sorted(&it.seats) });
+    promise.check(view.as_ref()).err().map(|breach| format!("{breach}: {:?}", call.outcome))
 }
 
 /// Checks that the sold seats are exactly those of the paid orders, and that each is in one order.
@@ -240,12 +232,12 @@ fn check_seats(history: &History, errors: &mut Vec<String>) {
         for ((_, order), read) in history.orders.range((*sale, 0)..=(*sale, u128::MAX)) {
             let paid = read.iter().filter(|read| read.is_paid);
             for run in paid.flat_map(|paid| &paid.seats) {
-                let section = run.section;
+                let (section, count) = (u32::from(run.section), u32::from(run.count));
                 if let Some(sold) = standing.get_mut(&section) {
-                    *sold += run.count;
+                    *sold += count;
                     continue;
                 }
-                for seat in run.first..run.first + run.count {
+                for seat in run.first..run.first + count {
                     if !seats.insert((section, seat)) {
                         errors.push(format!(
                             "sale {sale}: seat {seat} of section {section} is sold twice, once in order {order:x}"

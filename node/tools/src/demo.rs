@@ -10,8 +10,6 @@ use anyhow::{Context as _, bail};
 use crate::local::{Profile, Settings};
 
 mod after_sale;
-/// The fault-injection tests use this module too.
-pub mod audit;
 mod audit_log;
 mod backup;
 mod buyers;
@@ -19,7 +17,7 @@ mod example;
 mod kills;
 mod kinds;
 mod layout;
-pub mod ledger;
+mod ledger;
 mod money;
 mod observe;
 mod party;

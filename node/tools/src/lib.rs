@@ -3,12 +3,14 @@
 //! ```text
 //! demo ─┬─ local   starts nodes as processes, kills and restarts them
 //! bench ┴─ load    buyers and visitors over gRPC
+//! audit            compares the responses to buyers with each replica, for the demo and the chaos tests
 //! crowd            fans and touts in virtual time, without nodes
 //! replay           replays a finished on-sale from a backup, optionally with other settings
 //! sandbox          a payment provider
 //! sandbox_captcha  a CAPTCHA service
 //! ```
 
+pub mod audit;
 pub mod bench;
 pub mod crowd;
 pub mod demo;

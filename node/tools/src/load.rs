@@ -17,7 +17,6 @@ pub mod connect;
 pub mod counter;
 pub mod http;
 pub mod keys;
-pub mod nodes;
 pub mod packed;
 pub mod payment_stream;
 pub mod payments;

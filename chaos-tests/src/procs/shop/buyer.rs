@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_cluster::components::WallClock;
-use onsale_proto::channel::v1 as pb;
+use onsale_tools::load::Line;
 use onsale_tools::load::connect::MachineClock;
 use onsale_tools::load::keys::IdGenerator;
 use rand::rngs::StdRng;
@@ -134,35 +134,17 @@ impl Buyer<'_> {
     }
 
     /// Returns random hold lines, and their seats if those are known in advance.
-    fn random_lines(&mut self) -> (Vec<pb::HoldLine>, Option<Vec<Run>>) {
-        use pb::hold_line::Line;
-        let line = |line| vec![pb::HoldLine { line: Some(line), ..Default::default() }];
+    fn random_lines(&mut self) -> (Vec<Line>, Option<Vec<Run>>) {
         match self.rng.random_range(0..10) {
-            0..=5 => (best_available(self.rng.random_range(1..=4)), None),
+            0..=5 => (vec![Line::best_in(SEATED, self.rng.random_range(1..=4_u32) as u16)], None),
             6..=7 => {
-                let quantity = self.rng.random_range(1..=3);
-                let general = Line::GeneralAdmission(pb::GeneralAdmission { section: STANDING.into(), quantity });
-                (line(general), Some(vec![Run(STANDING, 0, quantity as u16)]))
+                let quantity = self.rng.random_range(1..=3_u32) as u16;
+                (vec![Line::General { section: STANDING, quantity }], Some(vec![Run(STANDING, 0, quantity)]))
             }
             _ => {
                 let seat = self.rng.random_range(0..CONTESTED_SEATS);
-                let seats = Line::Seats(pb::ChosenSeats {
-                    seats: vec![pb::SeatRef { section: SEATED.into(), seat }],
-                    ..Default::default()
-                });
-                (line(seats), Some(vec![Run(SEATED, seat, 1)]))
+                (vec![Line::Seats(vec![(SEATED, seat)])], Some(vec![Run(SEATED, seat, 1)]))
             }
         }
     }
-}
-
-/// Returns the lines of a best-available hold in the seated section.
-pub(crate) fn best_available(quantity: u32) -> Vec<pb::HoldLine> {
-    let best = pb::BestAvailable {
-        quantity,
-        allow_split: true,
-        sections: vec![SEATED.into()],
-        ..pb::BestAvailable::default()
-    };
-    vec![pb::HoldLine { line: Some(pb::hold_line::Line::BestAvailable(best)), ..Default::default() }]
 }

@@ -9,13 +9,16 @@ use bytes::Bytes;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
+use onsale_tools::audit::OrderView;
+use onsale_tools::load::{self, Line, unary};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use tonic::{Code, Status};
+use tonic::Status;
 use tonic_types::StatusExt as _;
 
 use super::ShopContext;
 use crate::history::record::{Call, Done, Id, Op, Outcome, Reason, Rejected, Run, SeatView};
+use crate::response::{self, Failure, classify, reason};
 
 /// A write to a sale. All its attempts use the same idempotency key.
 #[derive(Clone, Debug)]
@@ -25,7 +28,7 @@ pub(crate) struct WriteRequest {
     pub key: u128,
     pub call: Call,
     /// The lines of a new hold. Empty for other calls.
-    pub lines: Vec<pb::HoldLine>,
+    pub lines: Vec<Line>,
     /// The seats, if the caller knows them: either its own choice, or those of the existing hold.
     pub seats: Option<Vec<Run>>,
     pub ttl_s: u32,
@@ -122,7 +125,12 @@ impl ShopContext {
                 let name = reason(&status).unwrap_or_default();
                 // This rejection is not stored, so an earlier attempt may still have a different outcome.
                 is_final = uncertain && UNRECORDED_REJECTIONS.contains(&name.as_str());
-                if is_final { Outcome::Unknown } else { classify(&status) }
+                match classify(&status) {
+                    _ if is_final => Outcome::Unknown,
+                    Failure::Rejected(name) => parse_rejection(&status, name),
+                    Failure::NotApplied(_) => Outcome::Failed,
+                    Failure::Unknown => Outcome::Unknown,
+                }
             }
         };
         if !sent_once {
@@ -155,72 +163,40 @@ impl ShopContext {
     }
 
     async fn send(&self, index: usize, write: &WriteRequest, timeout: Duration) -> Result<Done, Status> {
-        let mut sales = SalesServiceClient::new(self.connections.get(index));
-        let event_id = write.sale;
-        let idempotency_key = id(write.key);
-        let known_seats = || write.seats.clone().unwrap_or_default();
-        Ok(match write.call {
-            Call::Place { hold } => {
-                let body = pb::PlaceHoldRequest {
-                    pass_token: String::new(),
-                    event_id,
-                    idempotency_key,
-                    hold_id: id(hold.0),
-                    buyer: id(write.key),
-                    ttl_s: write.ttl_s,
-                    lines: write.lines.clone(),
-                    ..Default::default()
-                };
-                let request = self.connections.request(body, timeout);
-                let reply = sales.place_hold(request).await?.into_inner();
-                Done {
-                    at_ms: reply.deadline_ms.checked_sub(u64::from(write.ttl_s) * 1000),
-                    deadline_ms: reply.deadline_ms,
-                    ..done(reply.log_index, reply.revision, runs(&reply.seats))
-                }
-            }
-            Call::Extend { hold } => {
-                let body = pb::ExtendHoldRequest {
-                    event_id,
-                    idempotency_key,
-                    hold_id: id(hold.0),
-                    ttl_s: write.ttl_s,
-                    ..Default::default()
-                };
-                let request = self.connections.request(body, timeout);
-                let reply = sales.extend_hold(request).await?.into_inner();
-                Done { deadline_ms: reply.deadline_ms, ..done(reply.log_index, reply.revision, known_seats()) }
-            }
-            Call::Release { hold } => {
-                let body =
-                    pb::ReleaseHoldRequest { event_id, idempotency_key, hold_id: id(hold.0), ..Default::default() };
-                let request = self.connections.request(body, timeout);
-                let reply = sales.release_hold(request).await?.into_inner();
-                done(reply.log_index, reply.revision, runs(&reply.seats))
-            }
+        let (bytes, ttl_s) = (|id: Id| id.0.to_be_bytes(), write.ttl_s);
+        let key = write.key.to_be_bytes();
+        let call = match write.call {
+            Call::Place { hold } => load::Call::PlaceHold {
+                pass: String::new(),
+                hold: bytes(hold),
+                buyer: key,
+                ttl_s,
+                lines: write.lines.clone(),
+            },
+            Call::Extend { hold } => load::Call::ExtendHold { hold: bytes(hold), ttl_s },
+            Call::Release { hold } => load::Call::ReleaseHold { hold: bytes(hold) },
             Call::Confirm { hold, order } => {
-                let body = pb::ConfirmHoldRequest {
-                    event_id,
-                    idempotency_key,
-                    hold_id: id(hold.0),
-                    order_id: id(order.0),
-                    payment_reference: "paid".into(),
-                    ..Default::default()
-                };
-                let request = self.connections.request(body, timeout);
-                let reply = sales.confirm_hold(request).await?.into_inner();
-                done(reply.log_index, reply.revision, runs(&reply.seats))
+                load::Call::ConfirmHold { hold: bytes(hold), order: bytes(order), payment: "paid".into() }
             }
-            Call::Cancel { order } => {
-                let body =
-                    pb::CancelOrderRequest { event_id, idempotency_key, order_id: id(order.0), ..Default::default() };
-                let request = self.connections.request(body, timeout);
-                let reply = sales.cancel_order(request).await?.into_inner();
-                done(reply.log_index, reply.revision, runs(&reply.seats))
-            }
+            Call::Cancel { order } => load::Call::CancelOrder { order: bytes(order) },
             Call::Block | Call::Unblock | Call::Govern | Call::Read { .. } => {
                 return Err(Status::internal("buyers do not make this call"));
             }
+        };
+        let request = self.connections.request(unary::request(write.sale, key, &call), timeout);
+        let reply = unary::send_message(SalesServiceClient::new(self.connections.get(index)), request).await?;
+        Ok(Done {
+            index: reply.log_index,
+            revision: reply.revision,
+            at_ms: match write.call {
+                Call::Place { .. } => reply.deadline_ms.checked_sub(u64::from(ttl_s) * 1000),
+                _ => None,
+            },
+            deadline_ms: reply.deadline_ms,
+            runs: match write.call {
+                Call::Extend { .. } => write.seats.clone().unwrap_or_default(),
+                _ => unary::runs(&reply.seats).iter().map(|run| Run(run.section, run.first, run.count)).collect(),
+            },
         })
     }
 
@@ -247,45 +223,20 @@ impl ShopContext {
         });
     }
 
-    /// Reads an order from a node. Returns whether it is paid and its seats, or `None` if it does not exist.
+    /// Reads an order from a node. Returns `None` if it does not exist.
     pub(crate) async fn read_order(
         &self,
         index: usize,
         sale: u64,
         order: Id,
         timeout: Duration,
-    ) -> Result<Option<(bool, Vec<Run>)>, Status> {
-        let body = pb::GetOrderRequest { event_id: sale, order_id: id(order.0), name_seats: false };
+    ) -> Result<Option<OrderView>, Status> {
+        let order_id = Bytes::copy_from_slice(&order.0.to_be_bytes());
+        let body = pb::GetOrderRequest { event_id: sale, order_id, name_seats: false };
         let mut sales = SalesServiceClient::new(self.connections.get(index));
         let read = sales.get_order(self.connections.request(body, timeout));
         let read = tokio::time::timeout(timeout + GRACE, read).await;
-        match read.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer"))) {
-            Ok(reply) => {
-                let reply = reply.into_inner();
-                let is_paid = reply.state == i32::from(pb::OrderState::Paid);
-                Ok(Some((is_paid, runs(&reply.seats))))
-            }
-            Err(status) if reason(&status).as_deref() == Some("UNKNOWN_ORDER") => Ok(None),
-            Err(status) => Err(status),
-        }
-    }
-}
-
-fn done(index: u64, revision: u64, runs: Vec<Run>) -> Done {
-    Done { index, revision, runs, ..Done::default() }
-}
-
-/// Derives a call's outcome from its error. A status without details comes from the transport, and proves nothing.
-fn classify(status: &Status) -> Outcome {
-    let Some(name) = reason(status) else {
-        return Outcome::Unknown;
-    };
-    match name.as_str() {
-        "UNKNOWN_OUTCOME" => Outcome::Unknown,
-        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED" | "SALE_FROZEN" | "FORBIDDEN"
-        | "DISK_FULL" | "SHUTTING_DOWN" | "RATE_LIMITED" | "API_KEY_MISSING" | "API_KEY_INVALID" => Outcome::Failed,
-        _ if status.code() == Code::Unknown => Outcome::Unknown,
-        _ => parse_rejection(status, name),
+        response::order(read.unwrap_or_else(|_| Err(Status::deadline_exceeded("no answer"))))
     }
 }
 
@@ -309,10 +260,6 @@ fn parse_rejection(status: &Status, name: String) -> Outcome {
         _ => Reason::Other { name },
     };
     Outcome::Rejected(Rejected { index: number("log_index"), revision: number("revision"), at_ms: None, reason })
-}
-
-fn reason(status: &Status) -> Option<String> {
-    status.get_details_error_info().map(|info| info.reason)
 }
 
 fn parse_seats(reply: &pb::GetSeatsResponse) -> SeatView {
@@ -349,13 +296,4 @@ pub(crate) fn runs_of_bitmap(section: u16, seats: u32, bitmap: &[u8]) -> Vec<Run
         }
     }
     runs
-}
-
-fn runs(seats: &[pb::SeatRun]) -> Vec<Run> {
-    let run = |run: &pb::SeatRun| Run(run.section as u16, run.first, run.count as u16);
-    seats.iter().map(run).collect()
-}
-
-fn id(id: u128) -> Bytes {
-    Bytes::copy_from_slice(&id.to_be_bytes())
 }

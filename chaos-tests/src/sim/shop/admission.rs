@@ -16,10 +16,11 @@ use tonic::Status;
 use tonic::transport::Channel;
 
 use super::Shop;
-use super::call::{Attempt, Transport, classify, reason};
+use super::call::Transport;
 use super::connections::Partner;
 use super::history::{Admitted, Intent, Line};
-use super::request::{Request, id};
+use super::request::{id, request};
+use crate::response::{Failure, classify, reason};
 use crate::sim::coverage::Activity;
 use crate::sim::setup::room::second_pass_key;
 use crate::sim::simulator::SHOP;
@@ -39,9 +40,9 @@ pub(super) enum QueueOutcome {
 impl QueueOutcome {
     pub(super) fn from_status(status: &Status) -> QueueOutcome {
         match classify(status) {
-            Attempt::Rejected(reason) => QueueOutcome::Rejected(reason),
-            Attempt::Failed(_) => QueueOutcome::Failed,
-            Attempt::Unknown | Attempt::Done(_) => QueueOutcome::Unknown,
+            Failure::Rejected(reason) => QueueOutcome::Rejected(reason),
+            Failure::NotApplied(_) => QueueOutcome::Failed,
+            Failure::Unknown => QueueOutcome::Unknown,
         }
     }
 }
@@ -230,7 +231,7 @@ impl Shop {
             basket: None,
         };
         let key = self.key();
-        let Request::Place(message) = Request::new(event_id, key, key, &intent, ttl_s) else {
+        let Call::PlaceHold(message) = request(event_id, key, key, &intent, ttl_s) else {
             return;
         };
         let mut sales = SalesServiceClient::new(self.inner.connections.get(node));
@@ -238,7 +239,7 @@ impl Shop {
         let actual = match self.call_with_timeout("intrude", node, call).await {
             Ok(reply) => format!("{:?}", reply.into_inner()),
             Err(status) => match classify(&status) {
-                Attempt::Rejected(reason) if !expected.contains(&reason.as_str()) => reason,
+                Failure::Rejected(reason) if !expected.contains(&reason.as_str()) => reason,
                 _ => return,
             },
         };

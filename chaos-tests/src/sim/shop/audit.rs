@@ -3,11 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use onsale_tools::audit::OrderView;
 use tokio::time::sleep;
 use tonic::Status;
 
 use super::Shop;
-use super::history::{Intent, OrderView};
+use super::history::Intent;
 use crate::sim::simulator::SHOP;
 
 const ATTEMPTS: usize = 40;

@@ -3,15 +3,17 @@
 use std::time::Duration;
 
 use onsale_cluster::types::NodeId;
+use onsale_tools::load::unary::runs;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::{sleep, timeout};
-use tonic::{Code, Status};
+use tonic::Status;
 use tonic_types::StatusExt as _;
 
 use super::Shop;
 use super::history::{CallRecord, Intent, Outcome, Receipt};
-use super::request::Request;
+use super::request::request;
+use crate::response::{Failure, classify, reason};
 use crate::sim::simulator::SHOP;
 
 /// Extra time for a response after the call's deadline, which the server counts from when it receives the call.
@@ -31,15 +33,6 @@ impl Transport {
             Transport::Session => "in a session",
         }
     }
-}
-
-/// The outcome of one attempt. `Rejected` is the sale's decision, while `Failed` means that the call was not applied
-/// and may be retried.
-pub(super) enum Attempt {
-    Done(Receipt),
-    Rejected(String),
-    Failed(String),
-    Unknown,
 }
 
 impl Shop {
@@ -75,21 +68,21 @@ impl Shop {
             let transport = self.random_transport(rng);
             let response = self.attempt(transport, node, sale, key, hold, &intent);
             match response.await {
-                Attempt::Done(receipt) => {
+                Ok(receipt) => {
                     outcome = Outcome::Done(receipt);
                     break;
                 }
                 // These rejections are not stored under the key, so an earlier attempt may still succeed.
-                Attempt::Rejected(reason) if may_have_applied && leaves_no_record(&reason) => {
+                Err(Failure::Rejected(reason)) if may_have_applied && leaves_no_record(&reason) => {
                     outcome = Outcome::Unknown;
                 }
-                Attempt::Rejected(reason) => {
+                Err(Failure::Rejected(reason)) => {
                     outcome = Outcome::Rejected(reason);
                     break;
                 }
-                Attempt::Failed(_) if may_have_applied => outcome = Outcome::Unknown,
-                Attempt::Failed(reason) => outcome = Outcome::Failed(reason),
-                Attempt::Unknown => {
+                Err(Failure::NotApplied(_)) if may_have_applied => outcome = Outcome::Unknown,
+                Err(Failure::NotApplied(reason)) => outcome = Outcome::Failed(reason),
+                Err(Failure::Unknown) => {
                     may_have_applied = true;
                     outcome = Outcome::Unknown;
                 }
@@ -120,10 +113,10 @@ impl Shop {
         let attempt = self.attempt(transport, node, sale, key, hold, &call.intent);
         let mismatch = match attempt.await {
             // The log index may differ, because it belongs to the entry that produced this response.
-            Attempt::Done(second) if second.same_as(receipt) => None,
-            Attempt::Done(second) => Some(format!("{second:?}")),
-            Attempt::Rejected(reason) => Some(reason),
-            Attempt::Failed(_) | Attempt::Unknown => None,
+            Ok(second) if second.same_as(receipt) => None,
+            Ok(second) => Some(format!("{second:?}")),
+            Err(Failure::Rejected(reason)) => Some(reason),
+            Err(Failure::NotApplied(_) | Failure::Unknown) => None,
         };
         let mut history = self.history();
         history.duplicates += 1;
@@ -152,25 +145,32 @@ impl Shop {
         key: u128,
         hold: u128,
         intent: &Intent,
-    ) -> Attempt {
+    ) -> Result<Receipt, Failure> {
         let sent_ms = self.now_ms();
         let min_revision = self.history().revisions.get(&sale).copied().unwrap_or(0);
-        let call = Request::new(sale, key, hold, intent, self.inner.plan.hold_ttl_s);
+        let call = request(sale, key, hold, intent, self.inner.plan.hold_ttl_s);
         let response = async {
             match transport {
                 Transport::Unary => self.send_unary(node, call).await,
-                Transport::Session => self.send_in_session(node, call).await,
+                Transport::Session => self.call_in_session(node, call).await,
             }
         };
         let label = format!("{} {}", intent.name(), transport.name());
         let attempt = match self.call_with_timeout(&label, node, response).await {
-            Ok(receipt) => Attempt::Done(receipt),
+            Ok(done) => Ok(Receipt {
+                // A unary `ExtendHold` returns no seats, and both transports must produce the same receipt.
+                seats: if *intent == Intent::Extend { Vec::new() } else { runs(&done.seats) },
+                deadline_ms: done.deadline_ms,
+                revision: done.revision,
+                log_index: done.log_index,
+                total: done.price.map(|price| price.total),
+            }),
             Err(status) => {
                 self.check_refusal(node, sale, min_revision, &status);
-                classify(&status)
+                Err(classify(&status))
             }
         };
-        if let Attempt::Rejected(reason) | Attempt::Failed(reason) = &attempt {
+        if let Err(Failure::Rejected(reason) | Failure::NotApplied(reason)) = &attempt {
             let elapsed_ms = self.now_ms() - sent_ms;
             let name = intent.name();
             self.inner.trace.event(
@@ -238,24 +238,4 @@ impl Shop {
 
 fn leaves_no_record(reason: &str) -> bool {
     matches!(reason, "SOLD_OUT" | "NOT_ON_SALE" | "KEY_EXPIRED" | "QUEUE_REQUIRED" | "PASS_INVALID")
-}
-
-pub(super) fn reason(status: &Status) -> Option<String> {
-    status.get_details_error_info().map(|info| info.reason)
-}
-
-/// Derives a call's outcome from its error. A status without details comes from the transport, and proves nothing.
-pub(super) fn classify(status: &Status) -> Attempt {
-    let Some(reason) = reason(status) else {
-        return Attempt::Unknown;
-    };
-    match reason.as_str() {
-        "UNKNOWN_OUTCOME" => Attempt::Unknown,
-        "BAD_REQUEST" | "UNKNOWN_EVENT" | "BUSY" | "NO_LEADER" | "DEADLINE_PASSED" | "SALE_FROZEN" | "FORBIDDEN"
-        | "SHUTTING_DOWN" | "RATE_LIMITED" | "API_KEY_MISSING" | "API_KEY_INVALID" | "DISK_FULL" => {
-            Attempt::Failed(reason)
-        }
-        _ if status.code() == Code::Unknown => Attempt::Unknown,
-        _ => Attempt::Rejected(reason),
-    }
 }

@@ -4,6 +4,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 
 use onsale_cluster::types::NodeId;
+use onsale_tools::audit::OrderView;
+use onsale_tools::load::Run;
 
 use super::queue_history::QueueHistory;
 use crate::sim::coverage;
@@ -116,24 +118,9 @@ impl Receipt {
     }
 }
 
-/// Adjacent seats. In a standing section, only the count is meaningful.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
-pub struct Run {
-    pub section: u32,
-    pub first: u32,
-    pub count: u32,
-}
-
 /// The two sections of an ordinary venue.
-pub(crate) const SEATED: u32 = 0;
-pub(crate) const STANDING: u32 = 1;
-
-/// The result of reading an order.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct OrderView {
-    pub is_paid: bool,
-    pub seats: Vec<Run>,
-}
+pub(crate) const SEATED: u16 = 0;
+pub(crate) const STANDING: u16 = 1;
 
 /// The result of a linearizable read of a sale's seats.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

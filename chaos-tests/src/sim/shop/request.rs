@@ -2,29 +2,23 @@
 
 use bytes::Bytes;
 use onsale_proto::channel::v1 as pb;
+use onsale_proto::channel::v1::session_call::Call as Request;
+use onsale_tools::load::{self, Call, unary};
 
 use super::history::{Basket, Intent, Line, SEATED, STANDING};
 use crate::sim::inventory::STOPS;
 use crate::sim::setup::prices::{ADULT, CHILD};
 
-pub(super) enum Request {
-    Place(pb::PlaceHoldRequest),
-    Extend(pb::ExtendHoldRequest),
-    Release(pb::ReleaseHoldRequest),
-    Confirm(pb::ConfirmHoldRequest),
-    Cancel(pb::CancelOrderRequest),
-}
-
-impl Request {
-    pub(super) fn new(event_id: u64, key: u128, hold: u128, intent: &Intent, ttl_s: u32) -> Request {
-        let idempotency_key = id(key);
-        let hold_id = id(hold);
-        match intent {
-            Intent::Place { lines, ttl_s, admitted, basket } => Request::Place(pb::PlaceHoldRequest {
+pub(super) fn request(event_id: u64, key: u128, hold: u128, intent: &Intent, ttl_s: u32) -> Request {
+    let hold = hold.to_be_bytes();
+    let call = match intent {
+        // A `Call` has no ticket types, codes or trips.
+        Intent::Place { lines, ttl_s, admitted, basket } => {
+            return Request::PlaceHold(pb::PlaceHoldRequest {
                 pass_token: admitted.as_ref().map_or_else(String::new, |admitted| admitted.pass.clone()),
                 event_id,
-                idempotency_key,
-                hold_id,
+                idempotency_key: id(key),
+                hold_id: Bytes::copy_from_slice(&hold),
                 buyer: match admitted {
                     Some(admitted) => id(admitted.visitor),
                     None => Bytes::from_static(b"buyer"),
@@ -34,33 +28,14 @@ impl Request {
                 codes: basket.and_then(|basket| basket.code).map(str::to_owned).into_iter().collect(),
                 trip: lines.iter().find_map(trip),
                 ..Default::default()
-            }),
-            Intent::Extend => Request::Extend(pb::ExtendHoldRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                ttl_s,
-                ..Default::default()
-            }),
-            Intent::Release => {
-                Request::Release(pb::ReleaseHoldRequest { event_id, idempotency_key, hold_id, ..Default::default() })
-            }
-            Intent::Confirm { order } => Request::Confirm(pb::ConfirmHoldRequest {
-                event_id,
-                idempotency_key,
-                hold_id,
-                order_id: id(*order),
-                payment_reference: "paid".into(),
-                ..Default::default()
-            }),
-            Intent::Cancel { order } => Request::Cancel(pb::CancelOrderRequest {
-                event_id,
-                idempotency_key,
-                order_id: id(*order),
-                ..Default::default()
-            }),
+            });
         }
-    }
+        Intent::Extend => Call::ExtendHold { hold, ttl_s },
+        Intent::Release => Call::ReleaseHold { hold },
+        Intent::Confirm { order } => Call::ConfirmHold { hold, order: order.to_be_bytes(), payment: "paid".into() },
+        Intent::Cancel { order } => Call::CancelOrder { order: order.to_be_bytes() },
+    };
+    unary::request(event_id, key.to_be_bytes(), &call)
 }
 
 pub(super) fn id(id: u128) -> Bytes {
@@ -75,24 +50,13 @@ fn trip(line: &Line) -> Option<pb::Trip> {
 }
 
 pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
-    use pb::hold_line::Line as To;
-    let kind = match line {
-        Line::Best(quantity) | Line::Trip { quantity, .. } => To::BestAvailable(pb::BestAvailable {
-            quantity: *quantity,
-            allow_split: true,
-            sections: vec![SEATED],
-            ..pb::BestAvailable::default()
-        }),
-        Line::Seat(seat) => To::Seats(pb::ChosenSeats {
-            seats: vec![pb::SeatRef { section: SEATED, seat: *seat }],
-            ..Default::default()
-        }),
+    let kind = match *line {
+        Line::Best(quantity) | Line::Trip { quantity, .. } => load::Line::best_in(SEATED, quantity as u16),
+        Line::Seat(seat) => load::Line::Seats(vec![(SEATED, seat)]),
         Line::Places { section, quantity } => {
-            To::GeneralAdmission(pb::GeneralAdmission { section: *section, quantity: *quantity })
+            load::Line::General { section: section as u16, quantity: quantity as u16 }
         }
-        Line::Standing(quantity) => {
-            To::GeneralAdmission(pb::GeneralAdmission { section: STANDING, quantity: *quantity })
-        }
+        Line::Standing(quantity) => load::Line::General { section: STANDING, quantity: quantity as u16 },
     };
     let tickets = basket.map_or_else(Vec::new, |basket| {
         let kinds = [(ADULT, basket.adults), (CHILD, basket.children)];
@@ -100,5 +64,5 @@ pub(super) fn line(line: &Line, basket: Option<&Basket>) -> pb::HoldLine {
         let counts = counts.map(|(kind, count)| pb::TicketCount { ticket_type: kind.to_owned(), count });
         counts.collect()
     });
-    pb::HoldLine { line: Some(kind), tickets }
+    pb::HoldLine { tickets, ..unary::line(&kind) }
 }

@@ -13,34 +13,11 @@ use tonic::{Code, Status};
 use tonic_types::{ErrorDetails, StatusExt as _};
 
 use super::Shop;
-use super::history::Receipt;
-use super::request::Request;
-use super::unary::runs;
 
 /// The ID of a stream's only call.
 const CALL_ID: u32 = 7;
 
 impl Shop {
-    pub(super) async fn send_in_session(&self, node: NodeId, call: Request) -> Result<Receipt, Status> {
-        // A unary `ExtendHold` returns no seats, and both transports must produce the same receipt.
-        let has_seats = !matches!(call, Request::Extend(_));
-        let call = match call {
-            Request::Place(body) => Call::PlaceHold(body),
-            Request::Extend(body) => Call::ExtendHold(body),
-            Request::Release(body) => Call::ReleaseHold(body),
-            Request::Confirm(body) => Call::ConfirmHold(body),
-            Request::Cancel(body) => Call::CancelOrder(body),
-        };
-        let reply = self.call_in_session(node, call).await?;
-        Ok(Receipt {
-            seats: runs(if has_seats { &reply.seats[..] } else { &[] }),
-            deadline_ms: reply.deadline_ms,
-            revision: reply.revision,
-            log_index: reply.log_index,
-            total: reply.price.map(|price| price.total),
-        })
-    }
-
     /// Sends any call on a new stream, and waits for its result.
     pub(super) async fn call_in_session(&self, node: NodeId, call: Call) -> Result<pb::SessionDone, Status> {
         let connections = &self.inner.connections;

@@ -46,7 +46,7 @@ pub fn check(plan: &Plan, replicas: &[Replica], history: &History, errors: &mut 
             from: receipt.revision,
             // The revision at which a hold expired is unknown, so assume the earliest.
             until: end_revision.unwrap_or(receipt.revision),
-            tickets: receipt.seats.iter().map(|run| run.count).sum(),
+            tickets: receipt.seats.iter().map(|run| u32::from(run.count)).sum(),
         };
         spans.entry((*sale, admitted.visitor)).or_default().push(span);
     }

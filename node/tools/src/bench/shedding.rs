@@ -16,8 +16,8 @@ use tonic::service::interceptor::InterceptedService;
 use tonic_types::StatusExt as _;
 
 use super::setup::Fixture;
+use crate::load::connect::AuthenticatedChannel;
 use crate::load::connect::connect;
-use crate::load::nodes::AuthenticatedChannel;
 
 const PROBE_INTERVAL: Duration = Duration::from_millis(50);
 const CLASSES: [&str; 6] = ["browsing", "watching", "polls", "holds", "payments", "critical"];

@@ -8,9 +8,9 @@ use onsale_tickets::Verdict;
 use serde::Serialize;
 use serde_json::{Value, json};
 
-use super::audit::{Replica, StoredOrder};
 use super::scenario::DemoCluster;
 use super::statement_faults;
+use crate::audit::{Replica, StoredOrder};
 use crate::load::TicketClient;
 use crate::local::api::{self, Api};
 use crate::local::provider::{self, RunningProvider};

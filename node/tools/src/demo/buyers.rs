@@ -16,9 +16,10 @@ use tokio::time::error::Elapsed;
 
 use super::kinds::TicketKinds;
 use super::layout::{Layout, Leftover, View};
-use super::ledger::{BuyerRecord, ConfirmedOrder};
+use super::ledger::BuyerRecord;
 use super::party::{End, Offer, Party, Preference};
 use super::queue::PASS_TICKETS;
+use crate::audit::ConfirmedOrder;
 use crate::load::call::Id;
 use crate::load::keys::IdGenerator;
 use crate::load::{Answer, Call, Client, GaveUp, Line, Payments, Rejected, Run, TripClient};

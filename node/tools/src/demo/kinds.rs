@@ -16,8 +16,8 @@ use rand::seq::IndexedRandom as _;
 use serde::Deserialize;
 use toml::Value;
 
-use super::audit::{Replica, StoredOrder};
 use super::example::Files;
+use crate::audit::{Replica, StoredOrder};
 use crate::load::{Line, Run};
 
 #[derive(Debug, Default)]

@@ -7,15 +7,7 @@ use std::time::Duration;
 use hdrhistogram::Histogram;
 use tokio::time::Instant;
 
-use crate::load::Run;
-use crate::load::call::Id;
-
-/// An order that was confirmed to a buyer.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct ConfirmedOrder {
-    pub order: Id,
-    pub seats: Vec<Run>,
-}
+use crate::audit::ConfirmedOrder;
 
 /// The record that all buyers share. Its lock is held only briefly.
 pub struct BuyerRecord(Mutex<Stats>);

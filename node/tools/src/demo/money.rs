@@ -6,8 +6,8 @@ use std::sync::Arc;
 
 use onsale_proto::channel::v1::SeatMap;
 
-use super::audit::Replica;
 use super::kinds::TicketKinds;
+use crate::audit::Replica;
 
 /// The fee per ticket, in minor units.
 const FEE: i64 = 250;
@@ -87,8 +87,8 @@ impl Prices {
 
 #[cfg(test)]
 mod tests {
-    use super::super::audit::StoredOrder;
     use super::*;
+    use crate::audit::StoredOrder;
     use crate::load::Run;
 
     #[test]

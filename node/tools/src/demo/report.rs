@@ -9,9 +9,9 @@ use onsale_proto::channel::v1::RejectionReason;
 use serde::Serialize;
 
 use super::after_sale::AfterSale;
-use super::audit::Findings;
 use super::money::euros;
 use super::takings::PaymentAudit;
+use crate::audit::Findings;
 
 /// All results. Only `summary` is included in the JSON.
 #[derive(Clone, Debug, Default)]

@@ -19,7 +19,6 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::audit::Findings;
 use super::buyers::{Buyer, Sale};
 use super::kills::Kills;
 use super::kinds::TicketKinds;
@@ -32,6 +31,7 @@ use super::queue::{self, Admitted, Crowd};
 use super::report::{Admissions, Report, Summary, format_count};
 use super::screen::{Progress, Screen};
 use super::{Args, HOLD_TTL_S, Venue, audit_log, kill_plan, target_duration, watcher};
+use crate::audit::Findings;
 use crate::load::call::Id;
 use crate::load::client::RetryStats;
 use crate::load::connect::{Bearer, MachineClock, Tcp};

@@ -23,15 +23,15 @@ use self::crowd::Crowd;
 use self::findings::Findings;
 use self::settlement::Settlement;
 use self::shop::Shop;
-use super::audit::{self, Replica};
 use super::kills::Kills;
 use super::queue::{self, Admitted};
 use super::report::Admissions;
 use super::screen::{Progress, Screen};
 use super::{Args, NODES, VISITORS_PER_SEAT, scenario};
+use crate::audit;
 use crate::load::WaitingRoomClient;
 use crate::load::connect::Bearer;
-use crate::local::api::{self, Api};
+use crate::local::api;
 use crate::local::provider::Provider;
 use crate::local::{LocalCluster, Settings};
 
@@ -40,7 +40,7 @@ const PRICES: &str = include_str!("../../assets/config/prices/season.toml");
 const PLAN: &str = include_str!("../../assets/config/plans/theatre.json");
 
 const STEP: Duration = Duration::from_millis(100);
-/// The demo fails if nothing is sold for this long, or if the replicas take this long to converge.
+/// The demo fails if nothing is sold for this long, or if the events take this long to settle.
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub fn run(args: &Args) -> anyhow::Result<()> {
@@ -119,7 +119,7 @@ async fn sell_out(args: &Args) -> anyhow::Result<(Findings, anyhow::Result<()>)>
     settlement::settle(&api, &events).await?;
     let mut replicas = Vec::new();
     for event in &events {
-        replicas.push(read_replicas(&local, &api, *event).await?);
+        replicas.push(audit::read_replicas(&local, *event).await?);
     }
     let confirmed = crowd.record.stats().orders.clone();
     let mut findings = Findings::new(&confirmed, &crowd.tally(), &events, &replicas, for_sale);
@@ -224,26 +224,4 @@ fn seats() -> anyhow::Result<Vec<(u16, u32)>> {
     });
     let is_blocked = |seat| (imported.blocked.iter()).any(|it| (it.section, it.seat) == seat);
     Ok(all.filter(|seat| !is_blocked(*seat)).collect())
-}
-
-/// Reads an event's replicas, and retries until they are at the same log index.
-async fn read_replicas(local: &LocalCluster, api: &Api, event: u64) -> anyhow::Result<Vec<Replica>> {
-    let deadline = Instant::now() + TIMEOUT;
-    loop {
-        let mut replicas = Vec::new();
-        for node in local.nodes() {
-            let (api, address, id) = (api.clone(), node.http_address.clone(), node.id);
-            let dump = api::run_blocking(move || api.dump(&address, id, event)).await?;
-            replicas.push(audit::read(dump.node, &dump.bytes)?);
-        }
-        let in_sync = replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index);
-        if in_sync {
-            return Ok(replicas);
-        }
-        anyhow::ensure!(
-            Instant::now() < deadline,
-            "cannot compare the replicas: they were never read at the same log index"
-        );
-        sleep(STEP).await;
-    }
 }

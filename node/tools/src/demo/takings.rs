@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::audit::{Replica, StoredOrder};
+use crate::audit::{Replica, StoredOrder};
 use crate::local::provider::Row;
 
 /// The result of the comparison. The last two counts must be 0.

@@ -1,6 +1,5 @@
 //! Makes the calls of `load` with the client library, and converts its results and counters.
 
-use std::sync::Arc;
 use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
@@ -22,13 +21,13 @@ pub struct Adapter {
     /// Without a valid address, each call returns this error.
     client: Result<Client, ConfigError>,
     is_batching: bool,
-    pub stats: Arc<RetryStats>,
-    /// What has been added to `stats`, which other clients may share.
+    pub stats: RetryStats,
+    /// What has been added to `stats`, to which a caller may add its own retries.
     counted: RetryStats,
 }
 
 impl Adapter {
-    pub fn new(channels: Vec<Channel>, key: &Bearer, is_batching: bool, stats: Arc<RetryStats>) -> Adapter {
+    fn new(channels: Vec<Channel>, key: &Bearer, is_batching: bool) -> Adapter {
         let client = connect::builder(channels, key)
             .timeout(Duration::MAX)
             .attempt_timeout(ATTEMPT_TIMEOUT)
@@ -36,11 +35,15 @@ impl Adapter {
             // A retry would hide a bug from the tests.
             .retry_if(|error| error.reason != "INTERNAL")
             .build();
-        Adapter { client, is_batching, stats, counted: RetryStats::default() }
+        Adapter { client, is_batching, stats: RetryStats::default(), counted: RetryStats::default() }
     }
 
     pub fn unary(channels: Vec<Channel>, key: &Bearer) -> Adapter {
-        Adapter::new(channels, key, false, Arc::default())
+        Adapter::new(channels, key, false)
+    }
+
+    pub fn session(channels: Vec<Channel>, key: &Bearer) -> Adapter {
+        Adapter::new(channels, key, true)
     }
 
     pub fn client(&self) -> Result<&Client, GaveUp> {
@@ -82,7 +85,7 @@ impl Adapter {
         })
     }
 
-    pub(crate) fn update_stats(&self) {
+    fn update_stats(&self) {
         let now = self.client.as_ref().map(Client::stats).unwrap_or_default();
         let (stats, counted) = (&self.stats, &self.counted);
         for (total, counted, now) in [

@@ -25,6 +25,18 @@ pub enum Line {
 }
 
 impl Line {
+    /// Requests the best available seats in one section, which need not be adjacent.
+    pub fn best_in(section: u16, quantity: u16) -> Line {
+        Line::Best {
+            quantity,
+            category: None,
+            or_cheaper: false,
+            accessible: false,
+            split: true,
+            sections: vec![section],
+        }
+    }
+
     /// Requests the best available seats in any category.
     pub fn best(quantity: u16) -> Line {
         Line::Best {

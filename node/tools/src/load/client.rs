@@ -7,10 +7,9 @@ use std::time::Duration;
 
 use onsale_cluster::components::Net;
 
+use super::adapter::Adapter;
 use super::call::{Answer, Call, Id};
-use super::connect::Bearer;
-use super::session::Sessions;
-use super::unary::Unary;
+use super::connect::{self, Bearer};
 
 /// The reason why the client stopped retrying a call.
 #[derive(Debug, thiserror::Error)]
@@ -41,49 +40,29 @@ impl RetryStats {
     }
 }
 
-/// The transport that a client uses.
-#[derive(Clone)]
-pub(crate) enum ClientTransport {
-    /// All calls share one stream.
-    Session(Sessions),
-    /// Each call is a separate gRPC request.
-    Unary(Arc<Unary>),
-}
-
 /// A partner's client. It is cheap to clone, and many buyers can use it at once.
 #[derive(Clone)]
-pub struct Client {
-    transport: ClientTransport,
-    stats: Arc<RetryStats>,
-}
+pub struct Client(Arc<Adapter>);
 
 impl Client {
-    /// Creates a client that keeps one session stream open to the first of `nodes` that responds.
+    /// Creates a client that keeps one session stream open to the first of `nodes` that responds. Skips invalid
+    /// addresses.
     pub fn session(net: Arc<dyn Net>, nodes: Vec<String>, key: Bearer) -> Client {
-        let stats = Arc::new(RetryStats::default());
-        let sessions = Sessions::start(net, nodes, key, Arc::clone(&stats));
-        Client { transport: ClientTransport::Session(sessions), stats }
+        let channels = nodes.iter().filter_map(|node| connect::connect_lazily(&net, node).ok());
+        Client(Arc::new(Adapter::session(channels.collect(), &key)))
     }
 
     /// Creates a client that makes unary calls.
     pub fn unary(net: &Arc<dyn Net>, nodes: &[String], key: Bearer) -> Result<Client, tonic::transport::Error> {
-        let stats = Arc::new(RetryStats::default());
-        let unary = Unary::new(net, nodes, key, Arc::clone(&stats))?;
-        Ok(Client { transport: ClientTransport::Unary(Arc::new(unary)), stats })
+        Ok(Client(Arc::new(Adapter::unary(connect::channels(net, nodes)?, &key))))
     }
 
     /// Calls until the outcome is certain or `limit` has passed.
     pub async fn call(&self, event: u64, key: Id, call: Call, limit: Duration) -> Result<Answer, GaveUp> {
-        let answer = async {
-            match &self.transport {
-                ClientTransport::Session(sessions) => sessions.call(event, key, call).await,
-                ClientTransport::Unary(unary) => unary.call(event, key, &call).await,
-            }
-        };
-        tokio::time::timeout(limit, answer).await.unwrap_or(Err(GaveUp::TimedOut))
+        tokio::time::timeout(limit, self.0.sell(event, key, &call)).await.unwrap_or(Err(GaveUp::TimedOut))
     }
 
     pub fn retry_stats(&self) -> &RetryStats {
-        &self.stats
+        &self.0.stats
     }
 }

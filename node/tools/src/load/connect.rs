@@ -12,8 +12,12 @@ use onsale_cluster::components::{Incoming, Io, Net};
 use tonic::codegen::http::Uri;
 use tonic::metadata::{Ascii, MetadataValue};
 use tonic::service::Interceptor;
+use tonic::service::interceptor::InterceptedService;
 use tonic::transport::{Channel, Endpoint};
 use tonic::{Request, Status};
+
+/// A channel with the partner's key on each call.
+pub type AuthenticatedChannel = InterceptedService<Channel, Bearer>;
 
 /// Dials a node for tonic.
 #[derive(Clone)]

@@ -9,19 +9,23 @@ use bytes::Bytes;
 use onsale_cluster::components::{Net, WallClock};
 use onsale_proto::Rpc;
 use onsale_proto::channel::v1 as pb;
+use tonic::service::interceptor::InterceptedService;
 use tonic::{Response, Status};
 
+use super::adapter::Adapter;
 use super::call::Rejected;
 use super::client::GaveUp;
-use super::connect::{Bearer, MachineClock, Tcp};
+use super::connect::{self, AuthenticatedChannel, Bearer, MachineClock, Tcp};
 use super::keys::IdGenerator;
-use super::nodes::{AuthenticatedChannel, Nodes};
+use super::unary::{Verdict, classify};
 
 const TIMEOUT: Duration = Duration::from_secs(60);
 
 pub struct TicketClient {
     event_id: u64,
-    nodes: Nodes<AuthenticatedChannel>,
+    adapter: Adapter,
+    /// The channel of each of the adapter's nodes, for generated clients.
+    channels: Vec<AuthenticatedChannel>,
     keys: Mutex<IdGenerator>,
 }
 
@@ -29,8 +33,10 @@ impl TicketClient {
     /// Clients for the same event need different seeds, or their idempotency keys could collide.
     pub fn new(nodes: &[String], key: &str, event_id: u64, seed: u64) -> anyhow::Result<TicketClient> {
         let (net, wall): (Arc<dyn Net>, Arc<dyn WallClock>) = (Arc::new(Tcp), Arc::new(MachineClock));
-        let nodes = Nodes::new(&net, nodes, &Bearer::new(key)?, |channel| channel)?;
-        Ok(TicketClient { event_id, nodes, keys: Mutex::new(IdGenerator::new(seed, &wall)) })
+        let (key, channels) = (Bearer::new(key)?, connect::channels(&net, nodes)?);
+        let adapter = Adapter::unary(channels.clone(), &key);
+        let channels = channels.into_iter().map(|it| InterceptedService::new(it, key.clone())).collect();
+        Ok(TicketClient { event_id, adapter, channels, keys: Mutex::new(IdGenerator::new(seed, &wall)) })
     }
 
     pub fn next_key(&self) -> Bytes {
@@ -43,11 +49,21 @@ impl TicketClient {
     where
         F: Future<Output = Result<Response<T>, Status>>,
     {
-        finish(self.nodes.retry(|channel| send(channel, message.clone()))).await
+        let attempt = |node: usize| send(self.channels[node].clone(), message.clone());
+        finish(async {
+            match self.adapter.client()?.retry(attempt).await {
+                Ok(response) => Ok(Ok(response.into_inner())),
+                Err(status) => match classify(&status) {
+                    Verdict::Rejected { why, .. } => Ok(Err(why)),
+                    _ => Err(GaveUp::Status(status.to_string())),
+                },
+            }
+        })
+        .await
     }
 
     async fn send<R: Rpc>(&self, request: R) -> anyhow::Result<R::Response> {
-        finish(self.nodes.adapter.call(request)).await
+        finish(self.adapter.call(request)).await
     }
 
     /// Buys the best available seats. The partner collects the payment itself.

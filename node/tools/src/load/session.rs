@@ -1,10 +1,6 @@
-//! Sends packed calls over `SessionService.Session`. [`Stream`] is the bare stream, which the benchmark drives itself.
-//! [`Sessions`] shares one stream among many buyers, through the client library.
-
-use std::sync::Arc;
+//! A bare stream of packed calls over `SessionService.Session`, which the load generators drive themselves.
 
 use bytes::Bytes;
-use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
 use onsale_proto::channel::v1::{SessionRequest, SessionResponse};
 use tokio::sync::mpsc;
@@ -12,10 +8,7 @@ use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
 use tonic::transport::Channel;
 
-use super::adapter::Adapter;
-use super::call::{Answer, Call, Id};
-use super::client::{GaveUp, RetryStats};
-use super::connect::{self, Bearer};
+use super::connect::Bearer;
 
 /// One open session stream.
 pub struct Stream {
@@ -47,21 +40,5 @@ impl Stream {
             Some(response) => Ok(response.packed),
             None => Err(Status::unavailable("the node closed the stream")),
         }
-    }
-}
-
-/// A handle that is cheap to clone.
-#[derive(Clone)]
-pub struct Sessions(Arc<Adapter>);
-
-impl Sessions {
-    /// Skips invalid addresses.
-    pub fn start(net: Arc<dyn Net>, nodes: Vec<String>, key: Bearer, stats: Arc<RetryStats>) -> Sessions {
-        let channels = nodes.iter().filter_map(|node| connect::connect_lazily(&net, node).ok());
-        Sessions(Arc::new(Adapter::new(channels.collect(), &key, true, stats)))
-    }
-
-    pub async fn call(&self, event: u64, key: Id, call: Call) -> Result<Answer, GaveUp> {
-        self.0.sell(event, key, &call).await
     }
 }

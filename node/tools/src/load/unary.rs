@@ -1,46 +1,24 @@
-//! Makes unary calls to `SalesService`: [`Unary`] through the client library, and [`send`] as one plain gRPC call.
+//! Converts a buyer's calls to `SalesService` to and from protobuf, and makes single attempts as plain gRPC calls.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use onsale_cluster::components::Net;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::session_call::Call as Request;
-use tonic::service::interceptor::InterceptedService;
-use tonic::transport::Channel;
+use tonic::client::GrpcService;
+use tonic::codegen::{Body, StdError};
 use tonic::{Code, Status};
 use tonic_types::StatusExt as _;
 
-use super::adapter::Adapter;
 use super::call::{Answer, Call, Id, Line, Rejected, Run};
-use super::client::{GaveUp, RetryStats};
-use super::connect::{self, Bearer};
-use super::nodes::RETRY_DELAY;
+use super::connect::AuthenticatedChannel;
 use super::rejection;
 
+pub(super) const RETRY_DELAY: Duration = Duration::from_millis(20);
+
 /// The generated client, with the API key attached.
-pub type Sales = SalesServiceClient<InterceptedService<Channel, Bearer>>;
-
-pub struct Unary(Adapter);
-
-impl Unary {
-    pub fn new(
-        net: &Arc<dyn Net>,
-        nodes: &[String],
-        key: Bearer,
-        stats: Arc<RetryStats>,
-    ) -> Result<Unary, tonic::transport::Error> {
-        let channels = connect::channels(net, nodes)?;
-        Ok(Unary(Adapter::new(channels, &key, false, stats)))
-    }
-
-    /// Retries until the outcome is certain. The caller must apply a timeout.
-    pub async fn call(&self, event: u64, key: Id, call: &Call) -> Result<Answer, GaveUp> {
-        self.0.sell(event, key, call).await
-    }
-}
+pub type Sales = SalesServiceClient<AuthenticatedChannel>;
 
 /// The way to handle a call's error status.
 #[derive(Debug, PartialEq)]
@@ -82,34 +60,57 @@ pub fn classify(status: &Status) -> Verdict {
 }
 
 /// Makes a single attempt.
-pub async fn send(mut sales: Sales, event_id: u64, key: Id, call: &Call) -> Result<Answer, Status> {
-    Ok(match request(event_id, key, call) {
-        Request::PlaceHold(request) => {
-            let hold = sales.place_hold(request).await?.into_inner();
-            done_answer(hold.revision, hold.log_index, hold.deadline_ms, &hold.seats)
+pub async fn send(sales: Sales, event_id: u64, key: Id, call: &Call) -> Result<Answer, Status> {
+    let done = send_message(sales, tonic::Request::new(request(event_id, key, call))).await?;
+    Ok(done_answer(done.revision, done.log_index, done.deadline_ms, &done.seats))
+}
+
+/// Makes a single attempt with a message that [`request`] could have built, and returns the response in a session's
+/// form. An extension has no seats, and a price has only its total.
+pub async fn send_message<T>(
+    mut sales: SalesServiceClient<T>,
+    request: tonic::Request<Request>,
+) -> Result<pb::SessionDone, Status>
+where
+    T: GrpcService<tonic::body::Body>,
+    T::Error: Into<StdError>,
+    T::ResponseBody: Body<Data = Bytes> + Send + 'static,
+    <T::ResponseBody as Body>::Error: Into<StdError> + Send,
+{
+    let (metadata, extensions, message) = request.into_parts();
+    let envelope = tonic::Request::from_parts(metadata, extensions, ());
+    let done = |revision, log_index, seats| pb::SessionDone { revision, log_index, seats, ..Default::default() };
+    Ok(match message {
+        Request::PlaceHold(body) => {
+            let reply = sales.place_hold(envelope.map(|()| body)).await?.into_inner();
+            pb::SessionDone {
+                deadline_ms: reply.deadline_ms,
+                price: reply.price.map(|it| pb::SessionPrice { total: it.total, ..Default::default() }),
+                ..done(reply.revision, reply.log_index, reply.seats)
+            }
         }
-        Request::ExtendHold(request) => {
-            let reply = sales.extend_hold(request).await?.into_inner();
-            done_answer(reply.revision, reply.log_index, reply.deadline_ms, &[])
+        Request::ExtendHold(body) => {
+            let reply = sales.extend_hold(envelope.map(|()| body)).await?.into_inner();
+            pb::SessionDone { deadline_ms: reply.deadline_ms, ..done(reply.revision, reply.log_index, Vec::new()) }
         }
-        Request::ReleaseHold(request) => {
-            let reply = sales.release_hold(request).await?.into_inner();
-            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
+        Request::ReleaseHold(body) => {
+            let reply = sales.release_hold(envelope.map(|()| body)).await?.into_inner();
+            done(reply.revision, reply.log_index, reply.seats)
         }
-        Request::ConfirmHold(request) => {
-            let reply = sales.confirm_hold(request).await?.into_inner();
-            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
+        Request::ConfirmHold(body) => {
+            let reply = sales.confirm_hold(envelope.map(|()| body)).await?.into_inner();
+            done(reply.revision, reply.log_index, reply.seats)
         }
-        Request::CancelOrder(request) => {
-            let reply = sales.cancel_order(request).await?.into_inner();
-            done_answer(reply.revision, reply.log_index, 0, &reply.seats)
+        Request::CancelOrder(body) => {
+            let reply = sales.cancel_order(envelope.map(|()| body)).await?.into_inner();
+            done(reply.revision, reply.log_index, reply.seats)
         }
         _ => unreachable!("a `Call` is one of these requests"),
     })
 }
 
 /// Converts a call to its protobuf message.
-pub(crate) fn request(event_id: u64, key: Id, call: &Call) -> Request {
+pub fn request(event_id: u64, key: Id, call: &Call) -> Request {
     let idempotency_key = Bytes::copy_from_slice(&key);
     let bytes = |id: &Id| Bytes::copy_from_slice(id);
     match call {
@@ -154,15 +155,11 @@ pub(crate) fn request(event_id: u64, key: Id, call: &Call) -> Request {
 }
 
 pub(super) fn done_answer(revision: u64, log_index: u64, deadline_ms: u64, seats: &[pb::SeatRun]) -> Answer {
-    Answer::Done {
-        revision,
-        log_index,
-        deadline_ms,
-        seats: seats
-            .iter()
-            .map(|run| Run { section: run.section as u16, count: run.count as u16, first: run.first })
-            .collect(),
-    }
+    Answer::Done { revision, log_index, deadline_ms, seats: runs(seats) }
+}
+
+pub fn runs(seats: &[pb::SeatRun]) -> Vec<Run> {
+    seats.iter().map(|run| Run { section: run.section as u16, count: run.count as u16, first: run.first }).collect()
 }
 
 /// Converts a line to its protobuf message.

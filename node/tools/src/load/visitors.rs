@@ -10,7 +10,7 @@ use super::adapter::Adapter;
 use super::call::{Id, Rejected};
 use super::client::{GaveUp, RetryStats};
 use super::connect::{self, Bearer};
-use super::nodes::RETRY_DELAY;
+use super::unary::RETRY_DELAY;
 
 /// The maximum number of visitors per call.
 pub const BATCH: usize = 1000;

@@ -15,10 +15,10 @@ use tonic::transport::Channel;
 use tonic::{Request, Response, Status};
 
 use super::Patron;
+use crate::response::{Failure, classify};
 use crate::sim::components::SimNet;
 use crate::sim::node::gate::{GateCall, address};
 use crate::sim::plan::THEATRE;
-use crate::sim::shop::call::{Attempt, classify};
 use crate::sim::shop::history::{Basket, Line};
 use crate::sim::shop::request::{id, line};
 use crate::sim::simulator::SHOP;
@@ -101,7 +101,7 @@ impl Patron<'_> {
             trace.event(SHOP, "patron", format_args!("n{node} {label}: {status}"));
             match reply {
                 Ok(reply) => return Some(reply.into_inner()),
-                Err(status) if matches!(classify(&status), Attempt::Rejected(_)) => return None,
+                Err(status) if matches!(classify(&status), Failure::Rejected(_)) => return None,
                 Err(_) => self.pause(400).await,
             }
         }

@@ -11,8 +11,8 @@ use rand::rngs::StdRng;
 use tokio::time::sleep;
 use tonic::Status;
 
+use crate::response::{Failure, classify};
 use crate::sim::shop::Shop;
-use crate::sim::shop::call::{Attempt, classify};
 use crate::sim::shop::request::id;
 use crate::sim::simulator::SHOP;
 
@@ -76,7 +76,7 @@ impl Shop {
                     }
                     first = Some(payment);
                 }
-                Err(Attempt::Rejected(_)) => return None,
+                Err(Failure::Rejected(_)) => return None,
                 Err(_) => sleep(Duration::from_millis(rng.random_range(20..400))).await,
             }
         }

@@ -1,37 +1,19 @@
 //! The scenario's final checks: reads every replica, and runs each audit on it.
 
 use std::collections::BTreeMap;
-use std::time::Duration;
 
 use super::Scenario;
-use crate::demo::audit::{self, Findings, Replica};
+use crate::audit::{self, Findings, Replica};
 use crate::demo::report::{Admissions, Revenue};
 use crate::demo::takings::{self, PaymentAudit};
 use crate::demo::{HOLD_TTL_S, after_sale, queue};
-use crate::local::api::{self, Api};
+use crate::local::api;
 
 impl Scenario {
-    /// Reads all replicas, and retries until they are at the same log index.
-    async fn replicas(&self) -> anyhow::Result<Vec<Replica>> {
-        let nodes = self.cluster.local.nodes().iter();
-        let nodes = Vec::from_iter(nodes.map(|node| (node.http_address.clone(), node.id)));
-        // The last expiries and leader changes may still be replicating.
-        for _ in 0..60 {
-            let (api, nodes, event) = (self.api.clone(), nodes.clone(), self.sale.event);
-            let replicas = api::run_blocking(move || read_all(&api, &nodes, event)).await?;
-            let first = replicas.first().map(|replica| replica.applied_index);
-            if replicas.iter().all(|it| Some(it.applied_index) == first) {
-                return Ok(replicas);
-            }
-            tokio::time::sleep(Duration::from_millis(250)).await;
-        }
-        anyhow::bail!("cannot compare the replicas: they were never read at the same log index")
-    }
-
     /// Audits the sale, runs the after-sale phase, and audits the money again. Returns the findings, the number of
     /// overspent passes, and the revenue.
     pub(super) async fn audit(&self) -> anyhow::Result<(Findings, u64, Revenue)> {
-        let replicas = self.replicas().await?;
+        let replicas = audit::read_replicas(&self.cluster.local, self.sale.event).await?;
         let standing: BTreeMap<u16, u32> = self.sale.offer.standing.iter().copied().collect();
         let confirmed = std::mem::take(&mut self.sale.record.stats().orders);
         let mut findings = audit::audit(&confirmed, &replicas, &standing);
@@ -68,7 +50,7 @@ impl Scenario {
         let (before, has_kinds) = (&replicas[0], self.sale.kinds.is_some());
         let mut results = after_sale::run(&self.cluster, &before.orders, has_kinds).await?;
         // After the refunds and exchanges, the replicas must still agree and the money must still add up.
-        let later = self.replicas().await?;
+        let later = audit::read_replicas(&self.cluster.local, self.sale.event).await?;
         findings.replicas_agree &= later.iter().all(|it| it.digest == later[0].digest);
         let (remaining, later_discrepancy) = self.prices.check(&later[0]);
         let unexplained = after_sale::audit(&self.cluster, &mut results, before, &later[0], remaining)?;
@@ -88,14 +70,4 @@ impl Scenario {
         let file = api::run_blocking(move || api.evidence(event)).await?;
         queue::audit(event, &file, crowds).await
     }
-}
-
-fn read_all(api: &Api, nodes: &[(String, u64)], event: u64) -> anyhow::Result<Vec<Replica>> {
-    nodes
-        .iter()
-        .map(|(address, node)| {
-            let dump = api.dump(address, *node, event)?;
-            Ok(audit::read(dump.node, &dump.bytes)?)
-        })
-        .collect()
 }

@@ -17,11 +17,13 @@ use tokio::sync::{Semaphore, SemaphorePermit};
 use tokio::time::{Instant, sleep};
 
 use super::shop::Shop;
+use crate::audit::ConfirmedOrder;
 use crate::demo::HOLD_TTL_S;
-use crate::demo::ledger::{BuyerRecord, ConfirmedOrder};
+use crate::demo::ledger::BuyerRecord;
 use crate::demo::queue::Admitted;
 use crate::load::Run;
 use crate::load::call::Id;
+use crate::load::unary::runs;
 use crate::local::{api, provider};
 
 /// The number of buyers that the shop serves at once, not counting those on the provider's page.
@@ -74,11 +76,6 @@ enum Profile {
 /// Returns the number of seats that a visitor wants.
 pub fn party_size(visitor: &Id) -> u8 {
     1 + visitor[0] % PARTY_MAX
-}
-
-fn runs(seats: &[pb::SeatRun]) -> Vec<Run> {
-    let run = |run: &pb::SeatRun| Run { section: run.section as u16, count: run.count as u16, first: run.first };
-    seats.iter().map(run).collect()
 }
 
 fn seats_of(runs: &[Run]) -> impl Iterator<Item = Seat> {

@@ -8,9 +8,8 @@ use serde::Serialize;
 
 use super::crowd::Tally;
 use super::settlement::Settlement;
+use crate::audit::{self, ConfirmedOrder, Replica};
 use crate::demo::after_sale::AfterSale;
-use crate::demo::audit::{self, Replica};
-use crate::demo::ledger::ConfirmedOrder;
 use crate::demo::money::euros;
 use crate::demo::report::Admissions;
 use crate::load::Run;
@@ -238,7 +237,7 @@ impl Findings {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::demo::audit::StoredOrder;
+    use crate::audit::StoredOrder;
 
     #[test]
     fn order_missing_or_cancelled_in_one_event_is_detected() {

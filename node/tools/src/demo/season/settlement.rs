@@ -11,9 +11,9 @@ use tokio::time::{Instant, sleep};
 
 use super::crowd::Crowd;
 use super::shop::COLLECTED;
-use super::{STEP, TIMEOUT, read_replicas};
+use super::{STEP, TIMEOUT};
+use crate::audit::{Replica, StoredOrder, read_replicas};
 use crate::demo::after_sale::{self, AfterSale};
-use crate::demo::audit::{Replica, StoredOrder};
 use crate::demo::{HOLD_TTL_S, scenario, takings};
 use crate::load::call::Id;
 use crate::local::LocalCluster;
@@ -58,7 +58,7 @@ impl Settlement {
         // Read the events again, now that the refunds have settled.
         let mut later = Vec::new();
         for event in events {
-            later.push(read_replicas(local, &api, *event).await?.swap_remove(0));
+            later.push(read_replicas(local, *event).await?.swap_remove(0));
         }
         after_sale::reconcile(local, provider, events[0], &mut settlement.after_sale)?;
         settlement.at_provider = provider.statement()?.iter().map(|row| row.amount).sum();

@@ -1,4 +1,4 @@
-//! Tests that the demo's audit, which compares confirmed orders with snapshots, detects each kind of violation.
+//! Tests that the audit, which compares confirmed orders with snapshots, detects each kind of violation.
 //!
 //! In the sample venue, section 0 has 16 seats, and section 1 has five standing places.
 
@@ -132,6 +132,21 @@ fn lost_and_changed_orders_are_found() {
     assert_eq!((findings.oversold, findings.lost_orders), (0, 2));
     assert_fault(&findings, 0, "different seats on node 2");
     assert_fault(&findings, 1, "is not on node 2");
+}
+
+#[test]
+fn each_promise_allows_only_its_final_states() {
+    let (seats, other) = (vec![run(0, 0, 2)], vec![run(0, 1, 2)]);
+    let view = |is_paid, seats: &[Run]| Some(OrderView { is_paid, seats: seats.to_vec() });
+    let states = [None, view(true, &seats), view(false, &seats), view(true, &other), view(false, &other)];
+    for (promise, allowed) in [
+        (Promise::Paid(seats.clone()), [false, true, false, false, false]),
+        (Promise::MaybeCancelled(seats.clone()), [false, true, true, false, false]),
+        (Promise::Cancelled(seats.clone()), [false, false, true, false, false]),
+        (Promise::Refused, [true, false, false, false, false]),
+    ] {
+        assert_eq!(states.each_ref().map(|it| promise.check(it.as_ref()).is_ok()), allowed, "{promise:?}");
+    }
 }
 
 #[test]

@@ -3,13 +3,21 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use super::ledger::ConfirmedOrder;
 use crate::load::Run;
 use crate::load::call::Id;
 
 mod dump;
+mod promise;
 
-pub use dump::{Replica, StoredOrder, read};
+pub use dump::{Replica, StoredOrder, read, read_replicas};
+pub use promise::{Breach, OrderView, Promise};
+
+/// An order that was confirmed to a buyer.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct ConfirmedOrder {
+    pub order: Id,
+    pub seats: Vec<Run>,
+}
 
 /// A section and a seat number. Standing places have no number, and are counted per section instead.
 type Seat = (u16, u32);
@@ -81,10 +89,11 @@ fn check_replica(
         });
     }
     for order in confirmed {
-        let violation = match live.get(&order.order) {
-            Some(stored) if sorted_seats(&stored.seats) == sorted_seats(&order.seats) => continue,
-            Some(_) => "has different seats",
-            None => "is not",
+        let found = live.get(&order.order).map(|it| OrderView { is_paid: true, seats: single_seats(&it.seats) });
+        let violation = match Promise::Paid(single_seats(&order.seats)).check(found.as_ref()) {
+            Ok(()) => continue,
+            Err(Breach::OtherSeats { .. }) => "has different seats",
+            Err(_) => "is not",
         };
         findings.lost_orders += 1;
         findings.report(|| format!("order {} {violation} on node {node}", format_id(&order.order)));
@@ -179,11 +188,12 @@ fn check_agreement(replicas: &[Replica], findings: &mut Findings) {
     }
 }
 
-fn sorted_seats(runs: &[Run]) -> Vec<Seat> {
+/// Returns a run for each seat, in order.
+fn single_seats(runs: &[Run]) -> Vec<Run> {
     let mut seats = Vec::new();
     for run in runs {
         let numbers = (run.first..).take(run.count.into());
-        seats.extend(numbers.map(|seat| (run.section, seat)));
+        seats.extend(numbers.map(|first| Run { first, count: 1, ..*run }));
     }
     seats.sort_unstable();
     seats

@@ -1,12 +1,19 @@
-//! Decodes a replica's raw snapshot of one sale (`onsale.log.v1.SaleSnapshot`), independently of the domain's decoder.
+//! Fetches and decodes the replicas' raw snapshots of one sale (`onsale.log.v1.SaleSnapshot`), independently of the
+//! domain's decoder.
 
 use std::collections::HashMap;
+use std::time::Duration;
 
 use onsale_proto::log::v1::{PricesChapter, SaleSnapshot};
 use prost::Message as _;
+use tokio::time::{Instant, sleep};
 
 use crate::load::Run;
 use crate::load::call::Id;
+use crate::local::{LocalCluster, api};
+
+const CONVERGE_TIMEOUT: Duration = Duration::from_secs(60);
+const POLL_INTERVAL: Duration = Duration::from_millis(100);
 
 /// The state of the sale on one node.
 #[derive(Clone, Debug, Default)]
@@ -48,6 +55,28 @@ pub enum DumpError {
     Orders { node: u64, at: usize },
     #[error("the prices of node {node} are corrupt")]
     Prices { node: u64 },
+}
+
+/// Reads an event's replica from every node. Retries until all are at the same log index, because the last expiries and
+/// leader changes may still be replicating.
+pub async fn read_replicas(local: &LocalCluster, event: u64) -> anyhow::Result<Vec<Replica>> {
+    let deadline = Instant::now() + CONVERGE_TIMEOUT;
+    loop {
+        let mut replicas = Vec::new();
+        for node in local.nodes() {
+            let (api, address, id) = (local.api(), node.http_address.clone(), node.id);
+            let dump = api::run_blocking(move || api.dump(&address, id, event)).await?;
+            replicas.push(read(id, &dump.bytes)?);
+        }
+        if replicas.is_sorted_by(|a, b| a.applied_index == b.applied_index) {
+            return Ok(replicas);
+        }
+        anyhow::ensure!(
+            Instant::now() < deadline,
+            "cannot compare the replicas: they were never read at the same log index"
+        );
+        sleep(POLL_INTERVAL).await;
+    }
 }
 
 pub fn read(node: u64, bytes: &[u8]) -> Result<Replica, DumpError> {
