@@ -11,9 +11,9 @@ use tokio::time::Instant;
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Context {
     pub trace_id: u128,
-    /// The parent span, or 0 if the trace starts here.
+    /// The parent span.
     pub span_id: u64,
-    /// The caller's `tracestate`, unchanged. It may be empty.
+    /// The caller's `tracestate`. It may be empty.
     pub state: Arc<str>,
 }
 

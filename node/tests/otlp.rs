@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use onsale_cluster::production::SystemWallClock;
 use onsale_engine::trace::otlp::Collector;
-use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, Value, context};
+use onsale_engine::trace::{ForwardedSpan, Settings, Tracer, context};
 use onsale_tools::local::process::Process;
 use opentelemetry_proto::tonic::collector::trace::v1::trace_service_server::{TraceService, TraceServiceServer};
 use opentelemetry_proto::tonic::collector::trace::v1::{ExportTraceServiceRequest, ExportTraceServiceResponse};
@@ -71,7 +71,7 @@ fn trace_call(tracer: &Tracer) {
     gateway_span.answered();
     drop(gateway_span);
     // Status 14 is UNAVAILABLE, and `true` marks the call as failed.
-    call.set_attribute("rpc.grpc.status_code", Value::Number(14));
+    call.set_attribute("rpc.grpc.status_code", 14);
     call.end(true);
 }
 

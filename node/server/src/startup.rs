@@ -201,6 +201,7 @@ impl Running {
         let wall = Arc::clone(cluster.clock());
         let components = Components { wall, ..components };
         export_traces(&config, &tracer)?;
+        logs.export_spans_to(&tracer);
         let data_dir = &config.node.data_dir;
         let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
         tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));

@@ -2,13 +2,16 @@
 //!
 //! A *part* is the spans that one node exports for a call. The *owner* is the node that leads the event's sale.
 
-use std::collections::{BTreeSet, HashMap};
+use std::collections::{BTreeSet, HashMap, HashSet};
 
 use onsale_domain::ids::SaleId;
-use onsale_engine::trace::{Kind, Span, TracePart, Value, context};
+use onsale_engine::trace::{TracePart, context};
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
 use onsale_proto::channel::v1::*;
+use opentelemetry::trace::{SpanKind, Status};
+use opentelemetry::{SpanId, Value};
+use opentelemetry_sdk::trace::SpanData as Span;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::codegen::http::uri::PathAndQuery;
@@ -47,27 +50,31 @@ fn find_span<'a>(spans: &'a [Span], name: &str) -> &'a Span {
 }
 
 fn attr(span: &Span, key: &str) -> Option<Value> {
-    let entry = span.attributes.iter().find(|(name, _)| *name == key);
-    entry.map(|(_, value)| *value)
+    let entry = span.attributes.iter().find(|it| it.key.as_str() == key);
+    entry.map(|it| it.value.clone())
+}
+
+fn id(span: &Span) -> SpanId {
+    span.span_context.span_id()
 }
 
 fn assert_within(inner: &Span, outer: &Span) {
-    assert!(inner.from_ns <= inner.to_ns, "{inner:?}");
-    assert!(outer.from_ns <= inner.from_ns && inner.to_ns <= outer.to_ns, "{inner:?} in {outer:?}");
+    assert!(inner.start_time <= inner.end_time, "{inner:?}");
+    assert!(outer.start_time <= inner.start_time && inner.end_time <= outer.end_time, "{inner:?} in {outer:?}");
 }
 
 /// Asserts that span IDs are unique, and that each span's parent is another span or the caller.
-fn assert_connected(parts: &[TracePart], caller: u64) {
+fn assert_connected(parts: &[TracePart], caller: SpanId) {
     let spans: Vec<&Span> = parts.iter().flat_map(|part| &part.spans).collect();
-    let ids: BTreeSet<u64> = spans.iter().map(|span| span.id).collect();
+    let ids: HashSet<SpanId> = spans.iter().map(|span| id(span)).collect();
     assert_eq!(ids.len(), spans.len());
     for span in spans {
-        assert!(span.parent_id == caller || ids.contains(&span.parent_id), "{span:?}");
+        assert!(span.parent_span_id == caller || ids.contains(&span.parent_span_id), "{span:?}");
     }
 }
 
-fn caller() -> u64 {
-    u64::from_str_radix(CALLER, 16).unwrap()
+fn caller() -> SpanId {
+    SpanId::from_hex(CALLER).unwrap()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -90,9 +97,9 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
     let owner_parts = cluster.nodes[owner].traces.parts(1).await;
     assert_eq!((entry_parts.len(), owner_parts.len()), (1, 1));
     let parts = [entry_parts[0].clone(), owner_parts[0].clone()];
-    for part in &parts {
-        assert_eq!(format!("{:032x}", part.trace_id), TRACE);
-        assert_eq!(&*part.state, "shop=1,other=a:b");
+    for span in parts.iter().flat_map(|part| &part.spans) {
+        assert_eq!(span.span_context.trace_id().to_string(), TRACE);
+        assert_eq!(span.span_context.trace_state().header(), "shop=1,other=a:b");
     }
     assert_eq!(parts[0].node_id, entry as u64 + 1);
     assert_eq!(parts[1].node_id, owner as u64 + 1);
@@ -100,32 +107,32 @@ async fn one_trace_covers_the_node_that_was_called_and_the_owner() {
 
     // The node that was called: the rpc's span contains the forwarding and the reply.
     let call = find_span(&parts[0].spans, "place_hold");
-    assert_eq!((call.id, call.parent_id), (parent.span_id, caller()));
-    assert_eq!(call.kind, Kind::Server);
-    assert_eq!(attr(call, "rpc.grpc.status_code"), Some(Value::Number(0)));
+    assert_eq!((id(call), call.parent_span_id), (parent.span_id.into(), caller()));
+    assert_eq!(call.span_kind, SpanKind::Server);
+    assert_eq!(attr(call, "rpc.grpc.status_code"), Some(Value::I64(0)));
     let gateway = find_span(&parts[0].spans, "gateway");
-    assert_eq!((gateway.parent_id, gateway.kind), (call.id, Kind::Client));
-    let to = Value::Number(owner as u64 + 1);
+    assert_eq!((gateway.parent_span_id, &gateway.span_kind), (id(call), &SpanKind::Client));
+    let to = Value::I64(owner as i64 + 1);
     assert_eq!(attr(gateway, "onsale.to_node"), Some(to));
     assert_within(gateway, call);
     let link = find_span(&parts[0].spans, "link");
-    assert_eq!(link.parent_id, gateway.id);
+    assert_eq!(link.parent_span_id, id(gateway));
     assert_within(link, gateway);
     assert_within(find_span(&parts[0].spans, "reply"), call);
 
     // The owner: the sale's span contains its four stages, in order.
     let sale = find_span(&parts[1].spans, "sale");
-    assert_eq!((sale.parent_id, sale.kind), (gateway.id, Kind::Server));
-    assert_eq!(attr(sale, "onsale.log_index"), Some(Value::Number(log_index)));
+    assert_eq!((sale.parent_span_id, &sale.span_kind), (id(gateway), &SpanKind::Server));
+    assert_eq!(attr(sale, "onsale.log_index"), Some(Value::I64(log_index as i64)));
     // The nodes share this machine's clock, so the owner's span lies within the gateway's.
     assert_within(sale, gateway);
-    let mut from_ns = sale.from_ns;
+    let mut from = sale.start_time;
     for stage in ["mailbox", "collect", "log", "decide"] {
         let span = find_span(&parts[1].spans, stage);
-        assert_eq!(span.parent_id, sale.id);
+        assert_eq!(span.parent_span_id, id(sale));
         assert_within(span, sale);
-        assert!(from_ns <= span.from_ns, "{stage} is out of order");
-        from_ns = span.to_ns;
+        assert!(from <= span.start_time, "{stage} is out of order");
+        from = span.end_time;
     }
     for node in &cluster.nodes {
         assert!(node.traces.count() <= 1, "the untraced call was exported");
@@ -144,8 +151,8 @@ async fn owner_that_is_called_directly_exports_the_whole_trace() {
     assert_connected(&parts, caller());
     let spans = &parts[0].spans;
     let gateway = find_span(spans, "gateway");
-    assert_eq!(attr(gateway, "onsale.to_node"), Some(Value::Word("here")));
-    assert_eq!(find_span(spans, "sale").parent_id, gateway.id);
+    assert_eq!(attr(gateway, "onsale.to_node"), Some("here".into()));
+    assert_eq!(find_span(spans, "sale").parent_span_id, id(gateway));
     let mut names: Vec<&str> = spans.iter().map(|span| &*span.name).collect();
     names.sort_unstable();
     let stages = ["collect", "decide", "gateway", "log", "mailbox"];
@@ -170,8 +177,8 @@ async fn unsampled_calls_are_traced_only_with_a_sampling_ratio() {
     let parent = traceparent(sampled.metadata()).unwrap();
     let parts = node.traces.parts(1).await;
     assert_eq!(parts.len(), 1, "the earlier calls were exported");
-    assert_eq!(parts[0].trace_id, parent.trace_id);
-    assert_eq!(parts[0].spans[0].parent_id, 0, "expected a root span");
+    assert_eq!(parts[0].spans[0].span_context.trace_id(), parent.trace_id.into());
+    assert_eq!(parts[0].spans[0].parent_span_id, SpanId::INVALID, "expected a root span");
 
     node.tracer.set_ratio(0.0).unwrap();
     let again = sales.place_hold(node.auth(new_hold(&node, best(1))));
@@ -193,9 +200,9 @@ async fn refused_call_is_traced_only_if_authenticated() {
     let parts = node.traces.parts(1).await;
     assert_eq!((parts.len(), parts[0].spans.len()), (1, 1));
     let call = &parts[0].spans[0];
-    let code = Value::Number(Code::InvalidArgument as u64);
+    let code = Value::I64(Code::InvalidArgument as i64);
     assert_eq!(attr(call, "rpc.grpc.status_code"), Some(code));
-    assert!(!call.is_failed, "a client error does not fail the span");
+    assert_eq!(call.status, Status::Unset, "a client error does not fail the span");
 }
 
 #[tokio::test]
@@ -254,7 +261,7 @@ async fn each_message_of_a_sampled_session_has_a_span() {
     let mut names: HashMap<&str, usize> = HashMap::new();
     for part in &parts {
         *names.entry(&part.spans[0].name).or_default() += 1;
-        assert_eq!(part.spans[0].parent_id, caller());
+        assert_eq!(part.spans[0].parent_span_id, caller());
     }
     assert_eq!(names, HashMap::from([("session", 1), ("session_message", 2)]));
     for message in parts.iter().filter(|part| part.spans.len() > 1) {

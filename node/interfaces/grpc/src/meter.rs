@@ -5,7 +5,7 @@ use std::sync::Arc;
 use std::task::{Context, Poll, ready};
 
 use onsale_auth::Authenticator;
-use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Tracer, Value, context};
+use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Tracer, context};
 use tokio::time::Instant;
 use tonic::codegen::http;
 use tonic::{Code, Status};
@@ -160,7 +160,7 @@ where
 
 /// Ends the span, and adds its `traceparent` to the response headers.
 fn end_span(span: &CallSpan, code: Code, headers: &mut http::HeaderMap) {
-    span.set_attribute("rpc.grpc.status_code", Value::Number(code as u64));
+    span.set_attribute("rpc.grpc.status_code", code as u64);
     if let Ok(parent) = http::HeaderValue::try_from(span.traceparent()) {
         headers.insert(TRACE_HEADER, parent);
     }

@@ -12,7 +12,7 @@ use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, Re
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
 use onsale_api::operation::Operator;
 use onsale_api::problem::{Problem, Reason};
-use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER, Value};
+use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
 use tokio::time::Instant;
 
 use crate::policy::{Policy, allowed_methods};
@@ -222,8 +222,7 @@ fn finish_span(span: &CallSpan, response: &mut ServiceResponse<impl MessageBody>
     let route = request.match_pattern();
     let route = route.as_deref().unwrap_or("unknown");
     span.rename(format!("{method} {route}"));
-    let status_code = Value::Number(status.as_u16().into());
-    span.set_attribute("http.response.status_code", status_code);
+    span.set_attribute("http.response.status_code", status.as_u16().into());
     if let Ok(parent) = HeaderValue::try_from(span.traceparent()) {
         let name = HeaderName::from_static(TRACE_HEADER);
         response.headers_mut().insert(name, parent);

@@ -67,6 +67,7 @@ impl Acme {
     }
 
     /// Returns a new private key and its certificate chain, in PEM.
+    #[tracing::instrument(target = "onsale::task", name = "order_certificate", skip_all)]
     pub async fn order(&self, host: &Host) -> Result<String, Failure> {
         let client = self.client.lock().await;
         let result = async { complete(self.open_order(&client, host).await?, host).await }.await;

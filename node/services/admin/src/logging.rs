@@ -1,6 +1,7 @@
 //! Writes the node's logs to standard error, as text or JSON.
 //!
 //! The filter can be changed at run time, until the next restart. Each call site is rate limited (see `limit`).
+//! The same subscriber passes spans to the node's tracer, and the filter does not apply to those.
 
 mod limit;
 mod safe;
@@ -9,11 +10,14 @@ use std::io::IsTerminal as _;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use anyhow::Context as _;
+use onsale_engine::trace::{Bridge, Tracer};
 use tracing::Subscriber;
+use tracing::level_filters::LevelFilter;
+use tracing_subscriber::filter::{FilterExt as _, filter_fn};
 use tracing_subscriber::fmt::writer::BoxMakeWriter;
 use tracing_subscriber::layer::SubscriberExt as _;
 use tracing_subscriber::util::SubscriberInitExt as _;
-use tracing_subscriber::{EnvFilter, reload};
+use tracing_subscriber::{EnvFilter, Layer as _, reload};
 
 use self::limit::{CallSites, Limit};
 use self::safe::{SafeFields, SafeJson};
@@ -32,6 +36,7 @@ pub struct Logs {
     filter: Mutex<String>,
     reload: Reload,
     call_sites: Arc<CallSites>,
+    spans: Bridge,
 }
 
 impl Logs {
@@ -46,7 +51,8 @@ impl Logs {
 
     /// Installs nothing, for a node that shares its process with others, as in the simulation.
     pub fn detached() -> Logs {
-        Logs { filter: Mutex::default(), reload: Box::new(|_| Ok(())), call_sites: Limit::new(0).call_sites() }
+        let call_sites = Limit::new(0).call_sites();
+        Logs { filter: Mutex::default(), reload: Box::new(|_| Ok(())), call_sites, spans: Bridge::default() }
     }
 
     fn with_writer(
@@ -57,24 +63,24 @@ impl Logs {
         let filter = EnvFilter::try_new(&config.filter).context("node.log_filter")?;
         let limit = Limit::new(config.lines_per_s);
         let call_sites = limit.call_sites();
-        let builder = tracing_subscriber::fmt().with_env_filter(filter).with_ansi(is_terminal).with_writer(writer);
-        let (reload, subscriber): (Reload, Box<dyn Subscriber + Send + Sync>) = match config.format.as_str() {
-            "json" => {
-                let builder = builder.json().map_writer(SafeJson).with_filter_reloading();
-                let handle = builder.reload_handle();
-                let reload = move |filter| handle.reload(filter);
-                (Box::new(reload), Box::new(builder.finish().with(limit)))
-            }
-            _ => {
-                let builder = builder.fmt_fields(SafeFields).with_filter_reloading();
-                let handle = builder.reload_handle();
-                let reload = move |filter| handle.reload(filter);
-                (Box::new(reload), Box::new(builder.finish().with(limit)))
-            }
+        let lines =
+            tracing_subscriber::fmt::layer().log_internal_errors(true).with_ansi(is_terminal).with_writer(writer);
+        let lines = match config.format.as_str() {
+            "json" => lines.json().map_writer(SafeJson).boxed(),
+            _ => lines.fmt_fields(SafeFields).boxed(),
         };
-        let filter = Mutex::new(config.filter.clone());
-        let logs = Logs { filter, reload, call_sites };
-        Ok((logs, subscriber))
+        let (filter, handle) = reload::Layer::new(filter);
+        let filter = filter.and(filter_fn(|it| !Bridge::handles(it)).with_max_level_hint(LevelFilter::TRACE));
+        let spans = Bridge::default();
+        let subscriber =
+            tracing_subscriber::registry().with(lines.and_then(limit).with_filter(filter)).with(spans.layer());
+        let reload = Box::new(move |filter: EnvFilter| handle.reload(filter));
+        Ok((Logs { filter: Mutex::new(config.filter.clone()), reload, call_sites, spans }, Box::new(subscriber)))
+    }
+
+    /// Starts to export the process's `tracing` spans through the tracer of its node.
+    pub fn export_spans_to(&self, tracer: &Tracer) {
+        self.spans.connect(tracer);
     }
 
     /// Returns a task that periodically reports how many lines the rate limit has dropped.
@@ -147,6 +153,21 @@ mod tests {
             let controls: String = output.matches(onsale_units::text::is_unsafe).collect();
             assert_eq!(controls, "\n\n");
             assert_eq!(logs.filter(), "info");
+        }
+    }
+
+    #[tokio::test]
+    async fn spans_are_traced_whatever_the_filter_and_leave_other_lines_unchanged() {
+        for (filter, format) in [("warn,onsale::trace=info", "text"), ("info", "text"), ("info", "json")] {
+            let (logs, buffer, _guard) = capture(filter, format);
+            let settings = onsale_engine::trace::Settings { ratio: 1.0, calls_per_s: 10 };
+            let wall = Arc::new(onsale_cluster::production::SystemWallClock);
+            logs.export_spans_to(&Tracer::new(1, wall, 7, &settings, &prometheus::Registry::new()).unwrap());
+            tracing::info_span!(target: "onsale::task", "sweep").in_scope(|| tracing::warn!("inside"));
+            let output = String::from_utf8(buffer.0.lock().unwrap().clone()).expect("text");
+            let [inside, traced] = Vec::from_iter(output.lines())[..] else { panic!("{output}") };
+            assert!(inside.contains("inside") && !inside.contains("sweep"), "{output}");
+            assert!(traced.contains("traced") && traced.contains("sweep"), "{output}");
         }
     }
 

@@ -19,6 +19,7 @@ use onsale_domain::Sale;
 use onsale_domain::ids::SaleId;
 use onsale_domain::schedule::Schedule;
 use tokio::time::Instant;
+use tracing::Instrument as _;
 
 use self::business::Business;
 use self::files::Directory;
@@ -139,7 +140,9 @@ pub async fn run(sales: Weak<Sales>, cluster: Cluster, archive_after: Duration) 
                 unvisited.extend(sales.in_memory().iter().map(|sale| sale.id()));
             }
             let ids = unvisited.split_off(unvisited.len().saturating_sub(SALES_PER_ROUND));
-            sales.archive_finished(&ids, starts_at_ms).await;
+            let span =
+                tracing::info_span!(target: "onsale::task", "archive_sales", onsale.sales = ids.len().cast_signed());
+            sales.archive_finished(&ids, starts_at_ms).instrument(span).await;
         }
     }
 }

@@ -126,6 +126,12 @@ impl Invoices {
     }
 
     /// Files everything that has become due since a cursor, and returns the next one.
+    #[tracing::instrument(
+        target = "onsale::task",
+        name = "file_invoices",
+        skip_all,
+        fields(onsale.event_id = replica.id().0.cast_signed())
+    )]
     pub async fn file_from(&self, replica: &SaleHandle, mut cursor: Cursor) -> anyhow::Result<Cursor> {
         let may_have_lost = self.cluster.history() != Some(History::default());
         let read = move |sale: &Sale, _| (Vec::from_iter(sale.orders_to_file(&mut cursor, may_have_lost)), cursor);

@@ -22,6 +22,7 @@ use prometheus::{
     IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };
 use tokio::time::{sleep, timeout};
+use tracing::Instrument as _;
 
 use crate::archive::ArchiveSummary;
 
@@ -118,7 +119,8 @@ async fn visit(actor: &SaleHandle, last: Reading, map: &Map, client: &impl SaleC
     }
     if let Some(command) = &reading.due {
         // If it fails, it is still due in the next round.
-        client.ask(id, command).await;
+        let span = tracing::info_span!(target: "onsale::task", "resolve_pending", onsale.event_id = id.0.cast_signed());
+        client.ask(id, command).instrument(span).await;
     } else if reading.pending.is_empty() {
         reading.idle_at = Some(version);
     }

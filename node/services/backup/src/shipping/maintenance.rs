@@ -66,6 +66,7 @@ pub fn run(shared: &Shared) {
     }
 }
 
+#[tracing::instrument(target = "onsale::task", name = "prune_backup", skip_all)]
 fn prune(shared: &Shared) -> anyhow::Result<()> {
     let claim = shared.claim()?;
     let backup = Backup::of(shared.store.clone())?;
@@ -79,6 +80,7 @@ fn prune(shared: &Shared) -> anyhow::Result<()> {
 }
 
 /// Maintains each group, even if others fail. Returns the last error.
+#[tracing::instrument(target = "onsale::task", name = "compact_backup", skip_all)]
 fn run_pass(shared: &Shared, led_groups: &[GroupId], groups: &mut BTreeMap<GroupId, GroupState>) -> anyhow::Result<()> {
     let store = &shared.store;
     shared.claim()?;

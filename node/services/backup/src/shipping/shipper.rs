@@ -217,6 +217,12 @@ impl Shipper {
         Ok(())
     }
 
+    #[tracing::instrument(
+        target = "onsale::task",
+        name = "back_up_log",
+        skip_all,
+        fields(onsale.group = i64::from(self.group))
+    )]
     fn put_chunk(&self, claim: &Claim, chunk: Chunk, last_term: u64, entries: Vec<Committed>) -> anyhow::Result<u64> {
         if self.group == ROOT_GROUP {
             self.shared.ship_added_uploads(claim, &entries)?;
@@ -317,6 +323,12 @@ impl Shipper {
 }
 
 /// Ships the node's newest snapshot of a group, which must include `min_index`.
+#[tracing::instrument(
+    target = "onsale::task",
+    name = "back_up_snapshot",
+    skip_all,
+    fields(onsale.group = i64::from(group))
+)]
 fn put_base(shared: &Shared, claim: &Claim, group: GroupId, min_index: u64) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     // Nodes of earlier releases verify snapshots too, and read only one object.

@@ -19,7 +19,6 @@ use tokio::sync::mpsc;
 use tokio::time::Instant;
 
 use super::*;
-use crate::trace::Value;
 use crate::trace::testing::tracer;
 
 const SALE: SaleId = SaleId(9);
@@ -388,11 +387,11 @@ async fn each_attempt_of_a_traced_call_is_a_span() {
         .iter()
         .filter(|span| span.name == "gateway")
         .map(|span| {
-            assert_eq!(span.parent_id, spans[0].id);
-            span.attributes[2]
+            assert_eq!(span.parent_span_id, spans[0].span_context.span_id());
+            span.attributes[2].clone()
         })
         .collect();
-    let attempt = |number| ("onsale.attempt", Value::Number(number));
+    let attempt = |number: i64| opentelemetry::KeyValue::new("onsale.attempt", number);
     assert_eq!(attempts, [attempt(0), attempt(1), attempt(2)]);
 }
 

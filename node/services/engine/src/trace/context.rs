@@ -1,10 +1,12 @@
 //! Parses and formats W3C Trace Context, as HTTP headers and in the packed form used between nodes. As the standard
-//! requires, a malformed header is treated as absent.
+//! requires, a malformed header is treated as absent. OpenTelemetry's propagator would accept IDs of the wrong length,
+//! and allocates for calls that are not traced.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_actors::trace::Context;
+use opentelemetry::trace::{SpanContext, TraceContextExt as _, TraceFlags};
 
 pub const TRACE_HEADER: &str = "traceparent";
 pub const STATE_HEADER: &str = "tracestate";
@@ -58,6 +60,24 @@ pub fn read(header: &str) -> Option<Parent> {
 /// Formats the `traceparent` of a sampled span.
 pub fn write(trace_id: u128, span_id: u64) -> String {
     format!("00-{trace_id:032x}-{span_id:016x}-01")
+}
+
+/// Returns the context that identifies a span of this node to another.
+pub(super) fn of(span: &opentelemetry::Context) -> Context {
+    let span = span.span();
+    let span = span.span_context();
+    Context {
+        trace_id: u128::from_be_bytes(span.trace_id().to_bytes()),
+        span_id: u64::from_be_bytes(span.span_id().to_bytes()),
+        state: span.trace_state().header().into(),
+    }
+}
+
+/// Returns a span of a caller or another node as a parent. A malformed `tracestate` is dropped.
+pub(super) fn remote(context: &Context) -> opentelemetry::Context {
+    let state = context.state.parse().unwrap_or_default();
+    let span = SpanContext::new(context.trace_id.into(), context.span_id.into(), TraceFlags::SAMPLED, true, state);
+    opentelemetry::Context::new().with_remote_span_context(span)
 }
 
 /// Encodes a context for `onsale.cluster.v1.ForwardBatch.trace`.

@@ -2,7 +2,7 @@
 
 use prometheus::{IntCounter, Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry};
 
-#[derive(Clone)]
+#[derive(Clone, Debug)]
 pub struct TraceMetrics {
     requested: IntCounter,
     sampled: IntCounter,

@@ -2,22 +2,26 @@
 //! changed at run time. The total is rate-limited, so that a partner cannot flood the log or the collector.
 
 pub(super) mod call;
+pub(super) mod forwarded;
+mod timeline;
 
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_actors::trace::Context;
 use onsale_cluster::components::WallClock;
+use opentelemetry::trace::TracerProvider as _;
+use opentelemetry::{InstrumentationScope, SpanId};
+use opentelemetry_sdk::Resource;
+use opentelemetry_sdk::trace::{Sampler, SdkTracer, SdkTracerProvider, SpanLimits};
 use prometheus::Registry;
-use sha2::{Digest as _, Sha256};
 use tokio::time::{Instant, timeout};
 
 use self::call::CallSpan;
-use super::context::{self, Parent};
-use super::lines::LogSink;
-use super::metrics::TraceMetrics;
-use super::span::{Anchor, Sink, TracePart};
+use super::parts::{Parts, lock};
+use super::random::Random;
+use super::{Sink, TraceMetrics, context};
 use crate::throttle::Throttle;
 
 #[derive(Clone, Debug, PartialEq)]
@@ -51,18 +55,18 @@ pub struct Tracer {
 }
 
 struct Inner {
-    node_id: u64,
+    sdk: SdkTracer,
+    parts: Parts,
+    random: Random,
     wall: Arc<dyn WallClock>,
     /// The sampling ratio, as the bits of an `f64`.
     ratio: AtomicU64,
     /// The ratio scaled to the range of `u64`. A call is sampled if a random number does not exceed it.
     threshold: AtomicU64,
     calls_per_s: u32,
-    throttle: Mutex<Throttle>,
-    rng_state: AtomicU64,
-    /// Spans are logged unless this is set.
-    sink: OnceLock<Arc<dyn Sink>>,
-    metrics: TraceMetrics,
+    calls: Mutex<Throttle>,
+    /// Background work has a limit of its own, so that it cannot crowd out calls.
+    tasks: Mutex<Throttle>,
 }
 
 impl Tracer {
@@ -73,21 +77,26 @@ impl Tracer {
         settings: &Settings,
         registry: &Registry,
     ) -> prometheus::Result<Tracer> {
-        // Partners see the IDs, and the seed also generates secrets, so it must not be recoverable from them.
-        let seed = Sha256::digest([b"spans".as_slice(), &seed.to_le_bytes()].concat());
-        let mut first = [0; 8];
-        first.copy_from_slice(&seed[..8]);
+        let (parts, random) = (Parts::new(node_id, TraceMetrics::new(registry)?), Random::new(seed));
+        // Spans are only created once they are sampled. Whatever is left unset here would come from the environment.
+        let provider = SdkTracerProvider::builder()
+            .with_sampler(Sampler::AlwaysOn)
+            .with_span_limits(SpanLimits::default())
+            .with_resource(Resource::builder_empty().build())
+            .with_id_generator(random.clone())
+            .with_span_processor(parts.clone());
+        let scope = InstrumentationScope::builder("onsale").with_version(env!("CARGO_PKG_VERSION")).build();
         let tracer = Tracer {
             inner: Arc::new(Inner {
-                node_id,
+                sdk: provider.build().tracer_with_scope(scope),
+                parts,
+                random,
                 wall,
                 ratio: AtomicU64::new(0),
                 threshold: AtomicU64::new(0),
                 calls_per_s: settings.calls_per_s,
-                throttle: Mutex::new(Throttle::new(Instant::now())),
-                rng_state: AtomicU64::new(u64::from_le_bytes(first)),
-                sink: OnceLock::new(),
-                metrics: TraceMetrics::new(registry)?,
+                calls: Mutex::new(Throttle::new(Instant::now())),
+                tasks: Mutex::new(Throttle::new(Instant::now())),
             }),
         };
         // Configuration validation has already rejected an invalid ratio.
@@ -97,19 +106,19 @@ impl Tracer {
 
     /// Sets the sink. Call it once, before the first call is traced.
     pub fn send_to(&self, sink: Arc<dyn Sink>) {
-        let _already_set = self.inner.sink.set(sink);
+        let _already_set = self.inner.parts.output.sink.set(sink);
     }
 
     /// Exports pending spans at shutdown, and returns whether that finished within `limit`.
     pub async fn flush(&self, limit: Duration) -> bool {
-        match self.inner.sink.get() {
+        match self.inner.parts.output.sink.get() {
             Some(sink) => timeout(limit, sink.flush()).await.is_ok(),
             None => true,
         }
     }
 
     pub fn metrics(&self) -> &TraceMetrics {
-        &self.inner.metrics
+        &self.inner.parts.output.metrics
     }
 
     pub fn ratio(&self) -> f64 {
@@ -152,11 +161,7 @@ impl Tracer {
         if !(is_requested || self.should_sample()) || !is_authenticated() {
             return None;
         }
-        let context = || match parent {
-            Some(parent) => parent.context(state()),
-            None => self.new_trace(),
-        };
-        self.start(name, is_requested, context)
+        self.start(name, is_requested, parent.map(|parent| parent.context(state())).as_ref())
     }
 
     /// Returns the context for a stream's messages, if its opening headers request tracing.
@@ -170,91 +175,46 @@ impl Tracer {
         if parent.is_none() && !self.should_sample() {
             return None;
         }
-        let context = || parent.cloned().unwrap_or_else(|| self.new_trace());
-        self.start(name, parent.is_some(), context)
+        self.start(name, parent.is_some(), parent)
     }
 
-    fn start(
-        &self,
-        name: &'static str,
-        is_requested: bool,
-        context: impl FnOnce() -> Context,
-    ) -> Option<Arc<CallSpan>> {
-        let inner = &self.inner;
-        let permit = self.throttle().try_acquire(inner.calls_per_s, Instant::now());
-        if permit.is_none() {
-            inner.metrics.observe_over_limit();
+    fn start(&self, name: &'static str, is_requested: bool, parent: Option<&Context>) -> Option<Arc<CallSpan>> {
+        if lock(&self.inner.calls).try_acquire(self.inner.calls_per_s, Instant::now()).is_none() {
+            self.metrics().observe_over_limit();
             return None;
         }
-        inner.metrics.observe_started(is_requested);
-        Some(CallSpan::begin(self.clone(), name, context()))
+        self.metrics().observe_started(is_requested);
+        Some(CallSpan::begin(self, name, &parent.map(context::remote).unwrap_or_default()))
     }
 
-    fn throttle(&self) -> std::sync::MutexGuard<'_, Throttle> {
-        let throttle = &self.inner.throttle;
-        throttle.lock().unwrap_or_else(PoisonError::into_inner)
+    /// Decides whether to trace one round of background work.
+    pub(super) fn samples_task(&self) -> bool {
+        self.should_sample() && lock(&self.inner.tasks).try_acquire(self.inner.calls_per_s, Instant::now()).is_some()
     }
 
-    /// Refunds the rate limit for a span that was discarded.
-    pub(super) fn refund(&self) {
-        self.throttle().give_back();
+    /// Discards the spans of a call, and refunds the rate limit.
+    fn discard(&self, call: SpanId) {
+        self.inner.parts.discard(call);
+        lock(&self.inner.calls).give_back();
     }
 
     fn should_sample(&self) -> bool {
         match self.inner.threshold.load(Ordering::Relaxed) {
             0 => false,
-            threshold => self.random() <= threshold,
+            threshold => self.inner.random.draw() <= threshold,
         }
     }
 
-    fn new_trace(&self) -> Context {
-        let (high, low) = (self.new_id(), self.new_id());
-        let parent = Parent { trace_id: u128::from(high) << 64 | u128::from(low), span_id: 0, is_sampled: true };
-        parent.context(None)
+    pub(super) fn sdk(&self) -> &SdkTracer {
+        &self.inner.sdk
     }
 
-    /// Returns a random ID other than 0, which W3C Trace Context defines as invalid.
-    pub(super) fn new_id(&self) -> u64 {
-        loop {
-            let number = self.random();
-            if number != 0 {
-                return number;
-            }
-        }
-    }
-
-    /// SplitMix64 (Steele, Lea and Flood), which threads can share through one atomic counter.
-    fn random(&self) -> u64 {
-        const STEP: u64 = 0x9e37_79b9_7f4a_7c15;
-        let mut mixed = self.inner.rng_state.fetch_add(STEP, Ordering::Relaxed);
-        mixed = (mixed ^ (mixed >> 30)).wrapping_mul(0xbf58_476d_1ce4_e5b9);
-        mixed = (mixed ^ (mixed >> 27)).wrapping_mul(0x94d0_49bb_1331_11eb);
-        mixed ^ (mixed >> 31)
-    }
-
-    /// Reads the monotonic and wall clocks together, so that a span's `Instant`s can be converted to timestamps.
-    pub(super) fn anchor(&self) -> Anchor {
-        Anchor { at: Instant::now(), ns: self.inner.wall.now_ns() }
+    fn now_ns(&self) -> u64 {
+        self.inner.wall.now_ns()
     }
 
     pub fn node_id(&self) -> u64 {
-        self.inner.node_id
-    }
-
-    /// Counts a traced batch that another node forwarded here.
-    pub(super) fn observe_visit(&self) {
-        self.inner.metrics.observe_forwarded();
-    }
-
-    pub(super) fn count_dropped(&self, spans: u64) {
-        self.inner.metrics.observe_dropped(spans as usize);
-    }
-
-    pub(super) fn export(&self, part: TracePart) {
-        match self.inner.sink.get() {
-            Some(sink) => sink.export(part, &self.inner.metrics),
-            None => LogSink.export(part, &self.inner.metrics),
-        }
+        self.inner.parts.output.node_id
     }
 }
 
@@ -280,10 +240,11 @@ mod tests {
         drop(traced);
         let parts = sink.parts();
         assert_eq!(parts.len(), 1);
-        assert_eq!(&*parts[0].state, "vendor=1");
         let span = &parts[0].spans[0];
-        assert_eq!((span.id, span.parent_id), (own.span_id, 0x00f067aa0ba902b7));
-        assert_eq!(span.from_ns, NOW_MS * 1_000_000);
+        assert_eq!(span.span_context.trace_state().header(), "vendor=1");
+        assert_eq!(span.span_context.span_id(), own.span_id.into());
+        assert_eq!(span.parent_span_id, 0x00f067aa0ba902b7.into());
+        assert_eq!(span.start_time, std::time::UNIX_EPOCH + Duration::from_millis(NOW_MS));
     }
 
     #[tokio::test(start_paused = true)]

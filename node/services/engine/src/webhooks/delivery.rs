@@ -265,6 +265,12 @@ impl Sender {
     }
 
     /// Sends one entry, and succeeds if later ones may follow. This blocks.
+    #[tracing::instrument(
+        target = "onsale::task",
+        name = "deliver_webhook",
+        skip_all,
+        fields(onsale.event_id = entry.event_id.cast_signed())
+    )]
     fn attempt(&mut self, entry: &FeedEntry) -> Result<(), Interruption> {
         // A page can take minutes, during which the access may end.
         if !self.is_current() {

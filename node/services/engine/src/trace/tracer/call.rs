@@ -1,181 +1,117 @@
 //! The root span of one call, from its arrival until its response. It is exported when the last reference is dropped,
 //! which may be after the caller has disconnected.
 
-pub(crate) mod leg;
+pub(crate) mod attempt;
 
-use std::borrow::Cow;
 use std::sync::atomic::{AtomicU32, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 
-use onsale_actors::trace::Context;
+use opentelemetry::Context;
+use opentelemetry::context::FutureExt as _;
+use opentelemetry::trace::{SpanBuilder, SpanKind, Status, TraceContextExt as _};
 use tokio::time::Instant;
 
+use self::attempt::AttemptSpan;
 use super::Tracer;
-use crate::trace::span::{Anchor, Kind, Span, TracePart, Value};
-use crate::trace::{AttemptSpan, context};
+use super::timeline::{Batch, Timeline, number};
+use crate::trace::context;
+use crate::trace::parts::lock;
 
-/// The maximum number of child spans exported for one call.
-const SPANS_MAX: usize = 64;
 /// The maximum number of gateway attempts traced for one call. A session message may address a thousand sales, and this
 /// is the only limit on the spans that other nodes export for it.
 const ATTEMPTS_MAX: u32 = 16;
 
 pub struct CallSpan {
-    pub(super) tracer: Tracer,
-    /// The trace and parent span.
-    context: Context,
-    pub(super) id: u64,
-    pub(super) anchor: Anchor,
+    timeline: Timeline,
+    span: Context,
     gateway_attempts: AtomicU32,
-    state: Mutex<State>,
-}
-
-struct State {
-    name: Cow<'static, str>,
     /// When the last answer from a sale arrived.
-    answered_at: Option<Instant>,
-    ended_at: Option<Instant>,
-    is_failed: bool,
-    attributes: Vec<(&'static str, Value)>,
-    spans: Vec<Span>,
-    dropped: u64,
-    is_discarded: bool,
+    answered_at: Mutex<Option<Instant>>,
+    ended_at: Mutex<Option<Instant>>,
 }
 
 impl CallSpan {
-    pub(super) fn begin(tracer: Tracer, name: &'static str, context: Context) -> Arc<CallSpan> {
+    pub(super) fn begin(tracer: &Tracer, name: &'static str, parent: &Context) -> Arc<CallSpan> {
+        let timeline = Timeline::begin(tracer);
         Arc::new(CallSpan {
-            id: tracer.new_id(),
-            anchor: tracer.anchor(),
-            tracer,
-            context,
+            span: timeline.start(parent, SpanBuilder::from_name(name).with_kind(SpanKind::Server), timeline.began),
+            timeline,
             gateway_attempts: AtomicU32::new(0),
-            state: Mutex::new(State {
-                name: name.into(),
-                answered_at: None,
-                ended_at: None,
-                is_failed: false,
-                attributes: Vec::new(),
-                spans: Vec::new(),
-                dropped: 0,
-                is_discarded: false,
-            }),
+            answered_at: Mutex::default(),
+            ended_at: Mutex::default(),
         })
     }
 
     pub fn trace_id(&self) -> u128 {
-        self.context.trace_id
+        context::of(&self.span).trace_id
     }
 
     /// Returns the `traceparent` header that identifies this span.
     pub fn traceparent(&self) -> String {
-        context::write(self.context.trace_id, self.id)
-    }
-
-    /// Returns the context of a child span, to send to another node.
-    pub(super) fn child_context(&self, span_id: u64) -> Context {
-        Context { span_id, ..self.context.clone() }
+        let own = context::of(&self.span);
+        context::write(own.trace_id, own.span_id)
     }
 
     /// Sets a name that was not known at the start. It must never contain the caller's input.
     pub fn rename(&self, name: String) {
-        self.state().name = name.into();
+        self.span.span().update_name(name);
     }
 
-    pub fn set_attribute(&self, attribute: &'static str, value: Value) {
-        self.state().attributes.push((attribute, value));
+    /// Takes only numbers, so that it cannot leak personal data or keys.
+    pub fn set_attribute(&self, key: &'static str, value: u64) {
+        self.span.span().set_attribute(number(key, value));
     }
 
     /// Records that a response was sent. If there are several, the last one ends the span.
     pub fn end(&self, is_failed: bool) {
-        let mut state = self.state();
-        state.ended_at = state.ended_at.max(Some(Instant::now()));
-        state.is_failed |= is_failed;
+        advance(&self.ended_at, Instant::now());
+        if is_failed {
+            self.span.span().set_status(Status::error(""));
+        }
     }
 
     /// Discards the span, because the caller turned out to be unauthenticated.
     pub fn forget(&self) {
-        self.state().is_discarded = true;
-        self.tracer.refund();
+        self.timeline.tracer.discard(self.span.span().span_context().span_id());
     }
 
     /// Starts a span for one gateway attempt, or returns `None` if the limit on those is reached.
     pub fn start_attempt(self: &Arc<Self>, event: u64, calls: usize, attempt: u32) -> Option<Box<AttemptSpan>> {
         if self.gateway_attempts.fetch_add(1, Ordering::Relaxed) >= ATTEMPTS_MAX {
-            self.tracer.count_dropped(1);
+            self.timeline.tracer.metrics().observe_dropped(1);
             return None;
         }
-        let leg = leg::begin(Arc::clone(self), event, calls, attempt);
-        Some(Box::new(leg))
+        Some(Box::new(AttemptSpan::begin(Arc::clone(self), Batch { event, calls }, attempt)))
     }
 
-    /// Adds the spans of a finished gateway attempt, or drops them all if they would exceed `SPANS_MAX`.
-    pub(super) fn add(&self, spans: Vec<Span>, answered: Instant) {
-        let mut state = self.state();
-        state.answered_at = state.answered_at.max(Some(answered));
-        if state.spans.len() + spans.len() > SPANS_MAX {
-            state.dropped += spans.len() as u64;
-        } else {
-            state.spans.extend(spans);
-        }
+    fn attempt_ended(&self, at: Instant) {
+        advance(&self.answered_at, at);
     }
+}
 
-    fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
-    }
+fn advance(latest: &Mutex<Option<Instant>>, at: Instant) {
+    let mut latest = lock(latest);
+    *latest = latest.max(Some(at));
 }
 
 impl Drop for CallSpan {
     fn drop(&mut self) {
-        let state = self.state.get_mut().unwrap_or_else(PoisonError::into_inner);
-        if state.is_discarded {
-            return;
+        let ended = lock(&self.ended_at).unwrap_or_else(Instant::now);
+        if let Some(answered) = lock(&self.answered_at).filter(|answered| *answered <= ended) {
+            self.timeline.add_interval(&self.span, "reply", answered, ended);
         }
-        let ended = state.ended_at.unwrap_or_else(Instant::now);
-        let anchor = self.anchor;
-        let span = |name, id, parent_id, kind, from| Span {
-            name,
-            id,
-            parent_id,
-            kind,
-            from_ns: anchor.ns(from),
-            to_ns: anchor.ns(ended),
-            is_failed: false,
-            attributes: Vec::new(),
-        };
-        let name = std::mem::take(&mut state.name);
-        let mut spans = vec![Span {
-            is_failed: state.is_failed,
-            attributes: std::mem::take(&mut state.attributes),
-            ..span(name, self.id, self.context.span_id, Kind::Server, anchor.at)
-        }];
-        spans.append(&mut state.spans);
-        if let Some(answered) = state.answered_at.filter(|answered| *answered <= ended) {
-            let id = self.tracer.new_id();
-            spans.push(span("reply".into(), id, self.id, Kind::Internal, answered));
-        }
-        self.tracer.count_dropped(state.dropped);
-        self.tracer.export(TracePart {
-            node_id: self.tracer.node_id(),
-            trace_id: self.context.trace_id,
-            state: Arc::clone(&self.context.state),
-            spans,
-        });
+        self.timeline.end(&self.span, ended);
     }
 }
 
-tokio::task_local! {
-    static CURRENT: Arc<CallSpan>;
-}
-
-/// Runs an HTTP handler with `call` as its [`current`] span, which calls to the gateway pick up.
+/// Runs an HTTP handler with `call` as its [`current`] span, which `tracing` spans and calls to the gateway pick up.
 pub async fn with_span<F: Future>(call: Option<Arc<CallSpan>>, work: F) -> F::Output {
     match call {
-        Some(call) => CURRENT.scope(call, work).await,
+        Some(call) => work.with_context(call.span.with_value(Arc::clone(&call))).await,
         None => work.await,
     }
 }
 
 pub fn current() -> Option<Arc<CallSpan>> {
-    CURRENT.try_with(Arc::clone).ok()
+    Context::map_current(|context| context.get().cloned())
 }

@@ -2,9 +2,12 @@
 //! on the nodes that receive calls, and by the number of attempts traced per call.
 
 use std::fmt::Write as _;
+use std::time::SystemTime;
 
-use super::metrics::TraceMetrics;
-use super::span::{Sink, TracePart};
+use opentelemetry::trace::Status;
+
+use super::{Sink, TracePart};
+use crate::trace::TraceMetrics;
 
 pub const LOG_TARGET: &str = "onsale::trace";
 
@@ -16,25 +19,25 @@ impl Sink for LogSink {
         let Some(root) = part.spans.first() else {
             return;
         };
-        let micros = |from_ns: u64, to_ns: u64| to_ns.saturating_sub(from_ns) / 1000;
+        let micros = |from, to: SystemTime| to.duration_since(from).unwrap_or_default().as_micros() as u64;
         // Each child span is written as `name@offset+duration`, in microseconds.
         let mut stages = String::new();
         for span in &part.spans[1..] {
-            let offset = micros(root.from_ns, span.from_ns);
-            let took = micros(span.from_ns, span.to_ns);
+            let offset = micros(root.start_time, span.start_time);
+            let took = micros(span.start_time, span.end_time);
             let space = if stages.is_empty() { "" } else { " " };
             // Writing to a string cannot fail.
             let _ = write!(stages, "{space}{}@{offset}+{took}", span.name);
         }
         tracing::info!(
             target: LOG_TARGET,
-            trace_id = format!("{:032x}", part.trace_id),
-            span_id = format!("{:016x}", root.id),
-            parent_id = format!("{:016x}", root.parent_id),
+            trace_id = root.span_context.trace_id().to_string(),
+            span_id = root.span_context.span_id().to_string(),
+            parent_id = root.parent_span_id.to_string(),
             node = part.node_id,
             name = &*root.name,
-            is_failed = root.is_failed,
-            took_us = micros(root.from_ns, root.to_ns),
+            is_failed = matches!(root.status, Status::Error { .. }),
+            took_us = micros(root.start_time, root.end_time),
             stages,
             "traced"
         );
