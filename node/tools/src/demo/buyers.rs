@@ -56,11 +56,15 @@ pub struct Sale {
     pub only_leftovers: AtomicBool,
 }
 
+pub struct PartnerClients {
+    pub sales: Client,
+    pub payments: Payments,
+    pub trips: TripClient,
+}
+
 pub struct Buyer {
     pub sale: Arc<Sale>,
-    pub client: Client,
-    pub payments: Arc<Payments>,
-    pub trips: Arc<TripClient>,
+    pub partner: Arc<PartnerClients>,
     pub visitor: Id,
     pub pass: String,
     pub keys: IdGenerator,
@@ -250,7 +254,7 @@ impl Buyer {
         let start = Instant::now();
         let answer = match trip {
             Some(trip) => {
-                let call = (self.trips).hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
+                let call = self.partner.trips.hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
                 Ok(self.ok_or_record(tokio::time::timeout(CALL_LIMIT, call).await)?)
             }
             None => {
@@ -302,7 +306,7 @@ impl Buyer {
     }
 
     async fn start_payment(&self, key: &Id, hold: &Id, order: &Id) -> Option<Result<Payment, Rejected>> {
-        let start = self.payments.start(self.sale.event, key, (hold, order));
+        let start = self.partner.payments.start(self.sale.event, key, (hold, order));
         self.ok_or_record(tokio::time::timeout(CALL_LIMIT, start).await)
     }
 
@@ -310,7 +314,7 @@ impl Buyer {
     async fn await_payment(&self, order: Id, seats: Vec<Run>) -> bool {
         let deadline = Instant::now() + CALL_LIMIT;
         while Instant::now() < deadline {
-            let poll = self.payments.status(self.sale.event, &order);
+            let poll = self.partner.payments.status(self.sale.event, &order);
             let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await) else {
                 return false;
             };
@@ -351,7 +355,7 @@ impl Buyer {
 
     async fn call(&mut self, call: Call) -> Result<Answer, GaveUp> {
         let key = self.key();
-        let pending = self.client.call(self.sale.event, key, call, CALL_LIMIT);
+        let pending = self.partner.sales.call(self.sale.event, key, call, CALL_LIMIT);
         let answer = pending.await;
         if let Err(error) = &answer {
             let mut stats = self.sale.record.stats();

@@ -19,7 +19,7 @@ use tokio::sync::watch;
 use tokio::task::JoinSet;
 use tokio::time::Instant;
 
-use super::buyers::{Buyer, Sale};
+use super::buyers::{Buyer, PartnerClients, Sale};
 use super::kills::Kills;
 use super::kinds::TicketKinds;
 use super::layout::{Layout, View};
@@ -154,8 +154,6 @@ impl Scenario {
         // Buyers pause at this number of sold seats, so that the event cannot sell out before the next planned kill.
         sale.pause_at.store(kills.pause_threshold(), Ordering::Relaxed);
         let clients = self.clients()?;
-        let payments = self.payments()?;
-        let trips = self.trips()?;
         let mut screen = Screen::new(sale.for_sale);
         let leader = self.watch_leader();
         // Fill the waiting room.
@@ -194,7 +192,7 @@ impl Scenario {
                             is_open = true;
                             start = Instant::now();
                         }
-                        let buyer = self.buyer(next?, &clients, &payments, &trips, &mut rng);
+                        let buyer = self.buyer(next?, &clients, &mut rng);
                         buyers.spawn(buyer.run());
                     }
                 }
@@ -240,9 +238,8 @@ impl Scenario {
         eprintln!("  Auditing the three replicas and the payment provider ...");
         let (findings, passes_spent_twice, revenue) = self.audit().await?;
         let admissions = Admissions { passes_spent_twice, ..self.audit_room(&crowds).await? };
-        let counters: Vec<&RetryStats> = (clients.iter().map(Client::retry_stats))
-            .chain(payments.iter().map(|payments| payments.retry_stats()))
-            .collect();
+        let counters =
+            Vec::from_iter(clients.iter().flat_map(|it| [it.sales.retry_stats(), it.payments.retry_stats()]));
         let (api, checkpoint) = (self.api.clone(), kills.checkpoint.clone());
         let dir = self.cluster.local.directory().to_owned();
         let log_verdict = api::run_blocking(move || audit_log::verify(&api, &dir, checkpoint.as_ref())).await?;
@@ -253,35 +250,20 @@ impl Scenario {
         Ok((report.with_revenue(revenue), self.cluster))
     }
 
-    fn clients(&self) -> anyhow::Result<[Client; 2]> {
-        let mut nodes = self.cluster.local.partner_addresses();
-        let net = &self.net;
-        let key = bearer(&self.cluster.partners[0])?;
-        let session = Client::session(Arc::clone(net), nodes.clone(), key);
+    fn clients(&self) -> anyhow::Result<[Arc<PartnerClients>; 2]> {
+        let (net, nodes) = (&self.net, self.cluster.local.partner_addresses());
+        let clients = |sales: Client, key: &Bearer| {
+            let (payments, trips) = (Payments::new(net, &nodes, key)?, TripClient::new(net, &nodes, key)?);
+            anyhow::Ok(Arc::new(PartnerClients { sales, payments, trips }))
+        };
+        let (first, second) = (bearer(&self.cluster.partners[0])?, bearer(&self.cluster.partners[1])?);
         // The two partners start with different nodes.
-        nodes.rotate_left(1);
-        let unary = Client::unary(net, &nodes, bearer(&self.cluster.partners[1])?)?;
-        Ok([session, unary])
-    }
-
-    /// Returns a payment client for each partner.
-    fn payments(&self) -> anyhow::Result<[Arc<Payments>; 2]> {
-        let nodes = self.cluster.local.partner_addresses();
-        let client = |partner: usize| {
-            let key = bearer(&self.cluster.partners[partner])?;
-            Ok::<_, anyhow::Error>(Arc::new(Payments::new(&self.net, &nodes, &key)?))
-        };
-        Ok([client(0)?, client(1)?])
-    }
-
-    /// Returns a client for train journeys for each partner.
-    fn trips(&self) -> anyhow::Result<[Arc<TripClient>; 2]> {
-        let nodes = self.cluster.local.partner_addresses();
-        let client = |partner: usize| {
-            let key = bearer(&self.cluster.partners[partner])?;
-            anyhow::Ok(Arc::new(TripClient::new(&self.net, &nodes, &key)?))
-        };
-        Ok([client(0)?, client(1)?])
+        let mut rotated = nodes.clone();
+        rotated.rotate_left(1);
+        Ok([
+            clients(Client::session(Arc::clone(net), nodes.clone(), first.clone()), &first)?,
+            clients(Client::unary(net, &rotated, second.clone())?, &second)?,
+        ])
     }
 
     /// Generates each partner's visitors.
@@ -297,20 +279,11 @@ impl Scenario {
         Ok(crowds)
     }
 
-    fn buyer(
-        &self,
-        admitted: Admitted,
-        clients: &[Client; 2],
-        payments: &[Arc<Payments>; 2],
-        trips: &[Arc<TripClient>; 2],
-        rng: &mut StdRng,
-    ) -> Buyer {
+    fn buyer(&self, admitted: Admitted, clients: &[Arc<PartnerClients>; 2], rng: &mut StdRng) -> Buyer {
         let (partner, seed) = (admitted.crowd.min(1), rng.random::<u64>());
         Buyer {
             sale: Arc::clone(&self.sale),
-            client: clients[partner].clone(),
-            payments: Arc::clone(&payments[partner]),
-            trips: Arc::clone(&trips[partner]),
+            partner: Arc::clone(&clients[partner]),
             visitor: admitted.visitor,
             pass: admitted.pass.text,
             keys: IdGenerator::new(seed, &self.wall),
