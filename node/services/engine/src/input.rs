@@ -4,6 +4,19 @@
 //! Only stateless checks belong here, such as lengths, ranges and required fields. The sale decides whether a seat
 //! exists or is requested twice.
 
+/// Implements `ToRecord::event_id` and `ToRecord::key` for a message that has these fields.
+macro_rules! event_and_key {
+    () => {
+        fn event_id(&self) -> u64 {
+            self.event_id
+        }
+
+        fn key(&self) -> Option<&[u8]> {
+            Some(&self.idempotency_key)
+        }
+    };
+}
+
 mod after_sale;
 mod checkout;
 mod lists;
@@ -219,7 +232,7 @@ pub fn encode<M: ToRecord + ?Sized>(
 }
 
 /// Adds the candidate keys of an ambiguous voucher code, for the leader to resolve. Returns `None` if not needed.
-pub fn with_voucher_keys(request: &impl ToRecord, record: &[u8]) -> Option<Vec<u8>> {
+pub fn with_voucher_keys(request: &dyn ToRecord, record: &[u8]) -> Option<Vec<u8>> {
     let keys = onsale_api::voucher::keys(request.voucher()?);
     if keys.len() == 1 {
         return None;

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
-use futures::future::select_ok;
+use futures::future::{BoxFuture, select_ok};
 use onsale_actors::calls::Calls;
 use onsale_actors::codec::answer::{self, Answer, FailureReason};
 use onsale_actors::codec::{document, record};
@@ -206,7 +206,7 @@ impl Organisers {
 
     async fn read_any(&self, id: SaleId, query: &OrganiserQuery) -> Result<Bytes, FailureReason> {
         let (cluster, group) = (self.cluster()?, self.group(id)?);
-        let ask = |node| self.call(node, id, Call::Query(query.clone())).boxed();
+        let ask = |node| self.call(node, id, Call::Query(query.clone()));
         let local = ask(cluster.node_id()).await;
         let placement = cluster.map().groups.get(&group).cloned();
         let nodes = placement.map(|it| it.replicas).unwrap_or_default();
@@ -221,20 +221,23 @@ impl Organisers {
         self.call(leader.ok_or(FailureReason::NoLeader)?, id, call).await
     }
 
-    async fn call(&self, node: NodeId, id: SaleId, call: Call) -> Result<Bytes, FailureReason> {
-        let cluster = self.cluster()?;
-        if node == cluster.node_id() {
-            return server::serve(&self.router, id, call).boxed().await;
-        }
-        let channel = boxed(cluster.peer(node).ok_or(FailureReason::NoLeader)?);
-        let mut client = ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
-        let request = CallActorRequest { actor_id: id.0, call: Some(call) };
-        let response = client.call_actor(request).boxed().await;
-        let response = response.map_err(|_| UNANSWERED)?.into_inner();
-        match response.failure {
-            0 => Ok(response.result),
-            number => Err(FailureReason::try_from(number).unwrap_or(UNANSWERED)),
-        }
+    /// Boxed, so that both ends of the call are compiled here, and not in each crate that awaits it.
+    fn call(&self, node: NodeId, id: SaleId, call: Call) -> BoxFuture<'_, Result<Bytes, FailureReason>> {
+        Box::pin(async move {
+            let cluster = self.cluster()?;
+            if node == cluster.node_id() {
+                return server::serve(&self.router, id, call).await;
+            }
+            let channel = boxed(cluster.peer(node).ok_or(FailureReason::NoLeader)?);
+            let mut client = ActorServiceClient::new(channel).max_decoding_message_size(MESSAGE_BYTES_MAX);
+            let request = CallActorRequest { actor_id: id.0, call: Some(call) };
+            let response = client.call_actor(request).await;
+            let response = response.map_err(|_| UNANSWERED)?.into_inner();
+            match response.failure {
+                0 => Ok(response.result),
+                number => Err(FailureReason::try_from(number).unwrap_or(UNANSWERED)),
+            }
+        })
     }
 
     fn cluster(&self) -> Result<&Cluster, FailureReason> {

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
 use onsale_cluster::node::Indexes;
@@ -278,68 +279,71 @@ impl Search {
     }
 
     /// Returns the matching entries that have `tag`. Without a tag, returns the single entry that `wanted` names.
-    async fn tagged(
-        &self,
+    /// Boxed, so that it is compiled here, and not in each crate that searches.
+    fn tagged<'a>(
+        &'a self,
         event_id: u64,
-        master: Option<&MasterKeys>,
-        wanted: &Criterion,
+        master: Option<&'a MasterKeys>,
+        wanted: &'a Criterion,
         tag: Option<Tag>,
-    ) -> Result<Findings, SearchFailure> {
-        // No entry has the number `u32::MAX`, so that request only checks the master key and reports whether the event
-        // has data.
-        let (tag, from) = match (wanted, tag) {
-            (_, Some(tag)) => (tag.to_bytes(), 0),
-            (Criterion::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
-            _ => (Vec::new(), u32::MAX),
-        };
-        let mut request = FindEnvelopesRequest {
-            event_id,
-            master: master.map_or(0, MasterKeys::id),
-            partner_id: self.partner.map(|partner| partner.0),
-            tag: tag.into(),
-            from,
-            with_in_house: self.includes_in_house,
-            with_owned: self.follows_owners,
-            skips_disowned: self.skips_disowned,
-            ..Default::default()
-        };
-        let mut findings = Findings::default();
-        loop {
-            let page = leader::fetch(&*self.router, request.clone(), self.deadline).await;
-            // If this node has no master key, report that instead of the event's key mismatch.
-            let page = page.map_err(|failure| match (failure, master) {
-                (SearchFailure::Rejected(rejection), None) => {
-                    let key_error = self.router.master_file().open().err();
-                    key_error.unwrap_or(rejection).into()
-                }
-                _ => failure,
-            })?;
-            findings.events.insert(event_id, page.has_taken_any);
-            findings.incomplete.extend(page.is_skipped.then_some(event_id));
-            for found in page.envelopes {
-                let kept = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
-                let person = master.ok_or(Rejection::NoMasterKey)?.decrypt_person(event_id, &kept.envelope)?;
-                if wanted.fits(&person) && owned::is_wanted(&found, &person) {
-                    if self.follows_owners && !found.is_through_owner {
-                        findings.matched.insert((event_id, found.number));
+    ) -> BoxFuture<'a, Result<Findings, SearchFailure>> {
+        Box::pin(async move {
+            // No entry has the number `u32::MAX`, so that request only checks the master key and reports whether the event
+            // has data.
+            let (tag, from) = match (wanted, tag) {
+                (_, Some(tag)) => (tag.to_bytes(), 0),
+                (Criterion::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
+                _ => (Vec::new(), u32::MAX),
+            };
+            let mut request = FindEnvelopesRequest {
+                event_id,
+                master: master.map_or(0, MasterKeys::id),
+                partner_id: self.partner.map(|partner| partner.0),
+                tag: tag.into(),
+                from,
+                with_in_house: self.includes_in_house,
+                with_owned: self.follows_owners,
+                skips_disowned: self.skips_disowned,
+                ..Default::default()
+            };
+            let mut findings = Findings::default();
+            loop {
+                let page = leader::fetch(&*self.router, request.clone(), self.deadline).await;
+                // If this node has no master key, report that instead of the event's key mismatch.
+                let page = page.map_err(|failure| match (failure, master) {
+                    (SearchFailure::Rejected(rejection), None) => {
+                        let key_error = self.router.master_file().open().err();
+                        key_error.unwrap_or(rejection).into()
                     }
-                    let entry = Entry {
-                        event_id,
-                        number: found.number,
-                        kept,
-                        statement: found.statement,
-                        until_ms: found.until_ms,
-                        person,
-                    };
-                    findings.entries.insert((event_id, found.number), entry);
+                    _ => failure,
+                })?;
+                findings.events.insert(event_id, page.has_taken_any);
+                findings.incomplete.extend(page.is_skipped.then_some(event_id));
+                for found in page.envelopes {
+                    let kept = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;
+                    let person = master.ok_or(Rejection::NoMasterKey)?.decrypt_person(event_id, &kept.envelope)?;
+                    if wanted.fits(&person) && owned::is_wanted(&found, &person) {
+                        if self.follows_owners && !found.is_through_owner {
+                            findings.matched.insert((event_id, found.number));
+                        }
+                        let entry = Entry {
+                            event_id,
+                            number: found.number,
+                            kept,
+                            statement: found.statement,
+                            until_ms: found.until_ms,
+                            person,
+                        };
+                        findings.entries.insert((event_id, found.number), entry);
+                    }
+                }
+                check_limit(findings.entries.len(), ENTRIES_MAX)?;
+                match page.next {
+                    Some(next) => request.from = next,
+                    None => return Ok(findings),
                 }
             }
-            check_limit(findings.entries.len(), ENTRIES_MAX)?;
-            match page.next {
-                Some(next) => request.from = next,
-                None => return Ok(findings),
-            }
-        }
+        })
     }
 }
 

@@ -117,13 +117,7 @@ impl Violations {
 macro_rules! order_request {
     ($message:ty, |$request:ident, $check:ident, $order:ident| $service:expr) => {
         impl ToRecord for $message {
-            fn event_id(&self) -> u64 {
-                self.event_id
-            }
-
-            fn key(&self) -> Option<&[u8]> {
-                Some(&self.idempotency_key)
-            }
+            event_and_key!();
 
             fn command<'a>(&'a self, _: u128, $check: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
                 let ($request, $order) = (self, OrderId($check.uuid("order_id", &self.order_id)));

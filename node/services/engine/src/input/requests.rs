@@ -17,13 +17,7 @@ use super::{CommandBuffers, ToRecord, Violations};
 const PROOF_MAX: usize = 32;
 
 impl ToRecord for PlaceHoldRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid_or("hold_id", &self.hold_id, key));
@@ -48,13 +42,7 @@ impl ToRecord for PlaceHoldRequest {
 }
 
 impl ToRecord for ChangeHoldRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
@@ -86,13 +74,7 @@ impl ToRecord for ChangeHoldRequest {
 }
 
 impl ToRecord for onsale_proto::channel::v1::HoldAddOnsRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, lists: &'a mut CommandBuffers) -> Command<'a> {
         let asked = PlaceHoldRequest {
@@ -115,13 +97,7 @@ impl ToRecord for onsale_proto::channel::v1::HoldAddOnsRequest {
 }
 
 impl ToRecord for ExtendHoldRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         Command::ExtendHold {
@@ -132,13 +108,7 @@ impl ToRecord for ExtendHoldRequest {
 }
 
 impl ToRecord for ReleaseHoldRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
@@ -147,13 +117,7 @@ impl ToRecord for ReleaseHoldRequest {
 }
 
 impl ToRecord for ReleaseSeatsRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
@@ -176,13 +140,7 @@ impl ToRecord for ReleaseSeatsRequest {
 }
 
 impl ToRecord for ConfirmHoldRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
@@ -197,13 +155,7 @@ impl ToRecord for ConfirmHoldRequest {
 }
 
 impl ToRecord for StartPaymentRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let hold = HoldId(violations.uuid("hold_id", &self.hold_id));
@@ -217,13 +169,7 @@ impl ToRecord for StartPaymentRequest {
 }
 
 impl ToRecord for CancelOrderRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
@@ -232,13 +178,7 @@ impl ToRecord for CancelOrderRequest {
 }
 
 impl ToRecord for ReissueTicketRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));

@@ -87,13 +87,7 @@ impl ToRecord for SeasonHold {
 }
 
 impl ToRecord for ConfirmSeasonRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, key: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let payment = PaymentReference::new(self.payment_reference.as_bytes());
@@ -141,13 +135,7 @@ impl ToRecord for StartSeasonPaymentRequest {
 }
 
 impl ToRecord for CancelSeasonRequest {
-    fn event_id(&self) -> u64 {
-        self.event_id
-    }
-
-    fn key(&self) -> Option<&[u8]> {
-        Some(&self.idempotency_key)
-    }
+    event_and_key!();
 
     fn command<'a>(&'a self, _: u128, violations: &mut Violations, _: &'a mut CommandBuffers) -> Command<'a> {
         let order = OrderId(violations.uuid("order_id", &self.order_id));
