@@ -94,8 +94,11 @@ impl Shop {
 
     /// Calls the engine, with retries.
     pub async fn call<R: Rpc>(&self, request: R) -> Result<R::Response, Refusal> {
-        let request = request.encode_to_vec().into();
-        decode(self.0.client.call_encoded(R::METHOD, request).await?)
+        decode(self.call_encoded(R::METHOD, request.encode_to_vec()).await?)
+    }
+
+    async fn call_encoded(&self, method: usize, request: Vec<u8>) -> Result<Bytes, Refusal> {
+        Ok(self.0.client.call_encoded(method, request.into()).await?)
     }
 
     /// Reads from the engine through the cache.
@@ -113,8 +116,7 @@ impl Shop {
         let request = request.encode_to_vec();
         let key = (ttl_s, request.clone(), risen_total);
         let load = async {
-            let response = self.0.client.call_encoded(R::METHOD, request.into()).await;
-            let response = response.map_err(Refusal::from)?;
+            let response = self.call_encoded(R::METHOD, request).await?;
             // A decoded message takes several times the memory.
             let bytes = 4 * response.len();
             Ok((decode::<R::Response>(response)?, bytes))
@@ -143,8 +145,13 @@ impl Shop {
             let (value, bytes) = load.await?;
             Ok::<_, Error>((Arc::new(value) as Value, bytes))
         });
-        let loaded = async move { self.0.cache.get(&key, ttl, load).await.map(typed) };
-        Either::Right(Box::pin(loaded))
+        let loaded = self.load(key, ttl, load);
+        Either::Right(Box::pin(async move { loaded.await.map(typed) }))
+    }
+
+    /// Boxed, so that the cache's code is compiled once, and not for each type of value.
+    fn load<'a>(&'a self, key: Vec<u8>, ttl: Duration, load: cache::Load<'a>) -> BoxFuture<'a, Result<Value, Error>> {
+        Box::pin(async move { self.0.cache.get(&key, ttl, load).await })
     }
 
     /// Makes a value of `get_or_load` expire within `ttl`.
@@ -243,6 +250,10 @@ impl Shop {
 
     /// Runs a task until it ends or the shop stops.
     pub fn spawn(&self, task: impl Future<Output = ()> + Send + 'static) {
+        self.spawn_boxed(Box::pin(task));
+    }
+
+    fn spawn_boxed(&self, task: BoxFuture<'static, ()>) {
         let mut is_stopped = self.0.is_stopped.subscribe();
         tokio::spawn(async move {
             tokio::select! {
