@@ -16,9 +16,9 @@ use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
+use onsale_proto::Rpc;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_proto::channel::v1::after_sale_service_server::AfterSaleService;
 use onsale_tickets::TicketId;
 use tonic::{Request, Response, Status};
@@ -28,7 +28,7 @@ use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, id_or_key, parse_id};
 use crate::season::Seasons;
-use crate::{CallCategory, Port, contacts, output, privacy, references, status};
+use crate::{CallCategory, Port, contacts, output, peer, privacy, references, status};
 
 const OFFERS_MAX: usize = 500;
 
@@ -45,22 +45,19 @@ impl AfterSale {
         AfterSale { sales: Sales::new(port.clone()), port }
     }
 
-    /// Runs `local` on the sale if this node is its leader. Otherwise, forwards the request by calling `remote`.
-    async fn read<M: Send + 'static, T: Send + 'static, F: Future<Output = RpcResult<T>>>(
+    /// Runs `local` on the sale if this node is its leader. Otherwise, forwards the request.
+    async fn read<M: Rpc<Response = T>, T: Send + 'static>(
         &self,
         event_id: u64,
         request: Request<M>,
         local: fn(&Sale, M, ReaderIdentity, u64) -> Result<T, Status>,
-        remote: fn(AfterSaleServiceClient<onsale_engine::gateway::PeerChannel>, Request<M>) -> F,
     ) -> RpcResult<T> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let call = remote(AfterSaleServiceClient::new(channel), request);
-                let response = reads::await_peer(deadline, call).await?;
+                let response = peer::forward(channel, message, reader, deadline).await?;
                 Ok(Response::new(response.into_inner()))
             }
             Location::Local(replica) => {
@@ -152,17 +149,11 @@ fn get_case(
 #[tonic::async_trait]
 impl AfterSaleService for AfterSale {
     async fn quote_return(&self, request: Request<pb::QuoteReturnRequest>) -> RpcResult<pb::QuoteReturnResponse> {
-        self.read(request.get_ref().event_id, request, quote_return, |mut leader, request| async move {
-            leader.quote_return(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, quote_return).await
     }
 
     async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> RpcResult<pb::GetTermsResponse> {
-        self.read(request.get_ref().event_id, request, terms::get, |mut leader, request| async move {
-            leader.get_terms(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, terms::get).await
     }
 
     async fn quote_deal(&self, request: Request<pb::QuoteDealRequest>) -> RpcResult<pb::QuoteDealResponse> {
@@ -185,33 +176,21 @@ impl AfterSaleService for AfterSale {
     }
 
     async fn quote_resale(&self, request: Request<pb::QuoteResaleRequest>) -> RpcResult<pb::QuoteResaleResponse> {
-        self.read(request.get_ref().event_id, request, quotes::resale, |mut leader, request| async move {
-            leader.quote_resale(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, quotes::resale).await
     }
 
     async fn list_offers(&self, request: Request<pb::ListOffersRequest>) -> RpcResult<pb::ListOffersResponse> {
-        self.read(request.get_ref().event_id, request, list_offers, |mut leader, request| async move {
-            leader.list_offers(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, list_offers).await
     }
 
     async fn get_case(&self, request: Request<pb::GetCaseRequest>) -> RpcResult<pb::GetCaseResponse> {
-        self.read(request.get_ref().event_id, request, get_case, |mut leader, request| async move {
-            leader.get_case(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, get_case).await
     }
 
     async fn get_group(&self, request: Request<pb::GetGroupRequest>) -> RpcResult<pb::GetGroupResponse> {
-        self.read(
-            request.get_ref().event_id,
-            request,
-            |sale, message, reader, now_ms| crate::inventory::group(sale, message, reader.partner, now_ms),
-            |mut leader, request| async move { leader.get_group(request).await },
-        )
+        self.read(request.get_ref().event_id, request, |sale, message, reader, now_ms| {
+            crate::inventory::group(sale, message, reader.partner, now_ms)
+        })
         .await
     }
 
@@ -319,10 +298,7 @@ impl AfterSaleService for AfterSale {
         &self,
         request: Request<pb::GetWaitlistPlaceRequest>,
     ) -> RpcResult<pb::GetWaitlistPlaceResponse> {
-        self.read(request.get_ref().event_id, request, waitlist::place, |mut leader, request| async move {
-            leader.get_waitlist_place(request).await
-        })
-        .await
+        self.read(request.get_ref().event_id, request, waitlist::place).await
     }
 
     async fn offer_ticket(&self, mut request: Request<pb::OfferTicketRequest>) -> RpcResult<pb::OfferTicketResponse> {

@@ -8,17 +8,15 @@ use onsale_domain::organiser::customers::NodeCall;
 use onsale_domain::questions::{Question, QuestionKind};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::{Checkout, EncryptedCommand};
-use onsale_engine::routing::peer::peer_request;
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use tonic::{Request, Status};
 
 use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, parse_id};
-use crate::{CallCategory, Port, status};
+use crate::{CallCategory, Port, peer, status};
 
 /// Serves `SetAnswers`, and returns the log index.
 pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) -> Result<u64, Status> {
@@ -90,9 +88,7 @@ async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Questi
         }
         Location::Remote(channel) => {
             let message = pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() };
-            let request = peer_request(message, reader, Some(deadline));
-            let mut client = CatalogueServiceClient::new(channel);
-            let response = reads::await_peer(deadline, client.get_offer(request)).await?;
+            let response = peer::forward(channel, message, reader, deadline).await?;
             let offer = response.into_inner().offer.unwrap_or_default();
             Ok(offer.questions.into_iter().map(read_question).collect())
         }

@@ -12,9 +12,8 @@ use onsale_domain::price::{AMOUNT_MAX, ShortString};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::{Money, Payment};
 use onsale_engine::input::{EncryptedCommand, Violations};
-use onsale_engine::routing::peer::{is_rejected_with, peer_request};
+use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::basket_service_client::BasketServiceClient;
 use onsale_proto::channel::v1::basket_service_server::BasketService;
 use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::{sleep, timeout_at};
@@ -27,7 +26,7 @@ use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, id_or_key, parse_id};
 use crate::season::view::with_event_id;
 use crate::seat_maps::SeatMaps;
-use crate::{CallCategory, Partners, Port, contacts, offer, references, status};
+use crate::{CallCategory, Partners, Port, contacts, offer, peer, references, status};
 
 const POLL_PAUSE: Duration = Duration::from_millis(25);
 
@@ -62,9 +61,7 @@ impl BasketService for Baskets {
         let (event, order) = (SaleId(message.event_id), OrderId(parse_id("order_id", &message.order_id)?));
         match reads::find_replica(&self.port, reader, event, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = BasketServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_basket(request)).await?;
+                let response = peer::forward(channel, message, reader, deadline).await?;
                 Ok(Response::new(response.into_inner()))
             }
             Location::Local(replica) => {

@@ -6,6 +6,22 @@ use onsale_proto::channel::v1 as pb;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request};
 
+/// A request without its message. Code that takes this is compiled once, not for each type of message.
+pub(crate) trait RequestHead: Sync {
+    fn metadata(&self) -> &MetadataMap;
+    fn extensions(&self) -> &Extensions;
+}
+
+impl<T: Sync> RequestHead for Request<T> {
+    fn metadata(&self) -> &MetadataMap {
+        Request::metadata(self)
+    }
+
+    fn extensions(&self) -> &Extensions {
+        Request::extensions(self)
+    }
+}
+
 pub(crate) struct Call {
     metadata: MetadataMap,
     extensions: Extensions,
@@ -15,7 +31,7 @@ pub(crate) struct Call {
 }
 
 impl Call {
-    pub fn new<T>(request: &Request<T>) -> Call {
+    pub fn new(request: &dyn RequestHead) -> Call {
         Call {
             metadata: request.metadata().clone(),
             extensions: request.extensions().clone(),

@@ -8,10 +8,9 @@ use onsale_domain::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::routing::EventEntry;
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::sellers::SellerRule;
 use onsale_engine::summary::SaleSummary;
-use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
 use onsale_proto::channel::v1::{
     Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest, GetOfferResponse,
@@ -23,8 +22,8 @@ use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
 use crate::seat_map_page::{self, Start};
-use crate::seat_maps::{LAYOUT_BYTES_MAX, SeatMaps};
-use crate::{CallCategory, Port, status};
+use crate::seat_maps::SeatMaps;
+use crate::{CallCategory, Port, peer, status};
 
 const PAGE_DEFAULT: usize = 100;
 const PAGE_MAX: usize = 1000;
@@ -158,11 +157,7 @@ impl CatalogueService for Catalogue {
         let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = CatalogueServiceClient::new(channel);
-                return reads::await_peer(deadline, client.get_event(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let channel = (reader != ReaderIdentity::staff()).then_some(reader.channel);
         // An archived sale is answered from its cached summary, so that it need not be loaded.
@@ -188,11 +183,7 @@ impl CatalogueService for Catalogue {
         let location = reads::find_offer(&self.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = CatalogueServiceClient::new(channel).max_decoding_message_size(LAYOUT_BYTES_MAX);
-                return reads::await_peer(deadline, client.get_seat_map(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let layout = reads::await_local(deadline, replica.layout()).await?;
         let hash = xxh3_128(&layout);

@@ -14,6 +14,7 @@ use onsale_engine::profile::Profile;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
+use crate::call::RequestHead;
 use crate::privacy::{self, SubjectCall};
 use crate::{Port, status};
 
@@ -21,7 +22,7 @@ fn unavailable(_: Unavailable) -> Status {
     status::failed(pb::FailureReason::NoLeader, 0)
 }
 
-fn admit<'a, M>(port: &'a Port, request: &Request<M>) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
+fn admit<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
     let partners = port.partners()?;
     let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
     // A stale map would make a valid link look invalid.

@@ -22,7 +22,7 @@ use crate::{Port, status};
 /// `other_holds` are those of the same basket in other events.
 pub(crate) async fn store_for_payment(
     port: &Port,
-    request: &Request<impl ToRecord>,
+    request: &Request<impl ToRecord + Sync>,
     prefix: &str,
     payment: &pb::StartPaymentRequest,
     other_holds: Vec<HoldId>,

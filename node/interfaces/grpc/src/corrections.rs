@@ -7,13 +7,14 @@ use onsale_engine::input::Violations;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
+use crate::call::RequestHead;
 use crate::privacy::{SubjectCall, search_error};
 use crate::sales::parse_id;
 use crate::{Port, order_details, status};
 
-fn admit<'a, M>(
+fn admit<'a>(
     port: &'a Port,
-    request: &Request<M>,
+    request: &dyn RequestHead,
     event_id: u64,
     order_id: &[u8],
 ) -> Result<(SubjectCall<'a>, OrderId), Status> {

@@ -13,15 +13,13 @@ use onsale_domain::rejection::Rejection;
 use onsale_domain::{Availability, Sale};
 use onsale_engine::input::{Violations, read_trip};
 use onsale_engine::performance::Performance;
-use onsale_engine::routing::peer::peer_request;
 use onsale_engine::slots::{Date, sections_for_day};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::SectionKind;
-use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{CallCategory, Port, output, status};
+use crate::{CallCategory, Port, output, peer, status};
 
 pub(crate) async fn get(
     port: &Port,
@@ -37,11 +35,7 @@ pub(crate) async fn get(
     let sale = SaleId(message.event_id);
     let replica = match reads::find_offer(port, reader, sale, Consistency::Any, deadline).await? {
         Location::Local(replica) => replica,
-        Location::Remote(channel) => {
-            let request = peer_request(message, reader, Some(deadline));
-            let mut client = SeatsServiceClient::new(channel);
-            return reads::await_peer(deadline, client.get_inventory(request)).await;
-        }
+        Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
     };
     let day = SlotDay::read(port, sale, message.slot_day.as_deref())?;
     let read = replica.read_with_options(options, move |sale, now_ms, options| {

@@ -9,6 +9,7 @@ mod basket;
 mod buying;
 mod call;
 mod catalogue;
+mod codec;
 mod config;
 mod connect;
 mod consents;
@@ -21,6 +22,7 @@ mod feature_flags;
 mod feed_position;
 mod gift_cards;
 mod guard;
+mod handlers;
 mod inventory;
 mod invoices;
 mod json;
@@ -38,6 +40,7 @@ mod output;
 mod partner_limit;
 mod payment_page;
 mod payments;
+mod peer;
 pub mod policy;
 mod prices;
 mod privacy;
@@ -47,6 +50,7 @@ mod reads;
 mod references;
 mod referrals;
 mod revoked_tokens;
+mod routes;
 mod sales;
 mod season;
 mod seat_labels;
@@ -85,7 +89,7 @@ use onsale_engine::trace::{CallSpan, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_proto::channel::v1::FailureReason;
 use tokio::sync::watch;
-use tonic::{Request, Status};
+use tonic::Status;
 
 /// The conversion of partners' bytes into command records, exposed so that it can be fuzzed without a node.
 pub mod records {
@@ -94,6 +98,7 @@ pub mod records {
     pub use onsale_engine::input::{CallerIdentity, ToRecord};
 }
 
+use self::call::RequestHead;
 pub use self::config::{Config, PartnerConfig};
 pub use self::metrics::RpcMetrics;
 use self::partner_limit::PartnerLimit;
@@ -175,13 +180,13 @@ impl Partners {
     }
 
     /// Returns the caller that the guard has authenticated.
-    fn caller<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+    fn caller(&self, request: &dyn RequestHead) -> Result<Caller, Status> {
         let caller = request.extensions().get().cloned();
         caller.ok_or_else(|| status::internal("internal error: the request was not authenticated"))
     }
 
     /// Counts the call against the partner's rate limit, and returns the caller.
-    fn admit<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+    fn admit(&self, request: &dyn RequestHead) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
         self.call_limit.check(caller.partner, 1).map_err(status::over_limit)?;
         Ok(caller)
@@ -201,7 +206,7 @@ impl Partners {
 
     /// Like `admit`, for a reporting call. These have their own rate limit, and are refused first when the node is
     /// overloaded, so that selling continues.
-    fn admit_report<T>(&self, request: &Request<T>) -> Result<Caller, Status> {
+    fn admit_report(&self, request: &dyn RequestHead) -> Result<Caller, Status> {
         let caller = self.caller(request)?;
         self.report_limit.check(caller.partner, 1).map_err(status::over_limit)?;
         if self.gateway.is_over_half_full() {
@@ -213,7 +218,7 @@ impl Partners {
 }
 
 /// Returns the call's span, if it is traced.
-fn call_span<T>(request: &Request<T>) -> Option<Arc<CallSpan>> {
+fn call_span(request: &dyn RequestHead) -> Option<Arc<CallSpan>> {
     request.extensions().get().cloned()
 }
 
@@ -245,7 +250,7 @@ impl Port {
     }
 
     /// Admits a read, and returns the partner for which it is made.
-    fn admit_reader<T>(&self, category: CallCategory, request: &Request<T>) -> Result<ReaderIdentity, Status> {
+    fn admit_reader(&self, category: CallCategory, request: &dyn RequestHead) -> Result<ReaderIdentity, Status> {
         match self {
             Port::Partners(partners) => {
                 let caller = match category {

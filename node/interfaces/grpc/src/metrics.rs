@@ -88,6 +88,11 @@ impl Method {
         }
     }
 
+    /// Returns `Rpc::METHOD` of a partner rpc. That of any other method is larger.
+    pub(crate) fn index(self) -> usize {
+        self.0
+    }
+
     /// Returns `None` for health, reflection and unknown methods, which need no key.
     pub fn policy(self) -> Option<Policy> {
         POLICIES.get(self.0).copied()

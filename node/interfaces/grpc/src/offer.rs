@@ -10,10 +10,9 @@ use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
 use onsale_engine::performance::calendar_id;
 use onsale_engine::providers::built_in;
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::summary::SaleSummary;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use prost::Message as _;
 use tonic::{Request, Status};
 use xxhash_rust::xxh3::xxh3_128;
@@ -21,7 +20,7 @@ use xxhash_rust::xxh3::xxh3_128;
 use crate::inventory::SlotDay;
 use crate::reads::{self, Consistency, Location};
 use crate::seat_maps::SeatMaps;
-use crate::{CallCategory, Partners, Port, status};
+use crate::{CallCategory, Partners, Port, peer, status};
 
 /// The names in a `SeatMap`. Decoding it skips the seats.
 #[derive(Clone, PartialEq, prost::Message)]
@@ -73,9 +72,7 @@ async fn read(
     let location = reads::find_offer(port, reader, id, consistency, deadline).await?;
     let (event, mut offer) = match location {
         Location::Remote(channel) => {
-            let request = peer_request(message, reader, Some(deadline));
-            let mut client = CatalogueServiceClient::new(channel);
-            let response = reads::await_peer(deadline, client.get_offer(request)).await?;
+            let response = peer::forward(channel, message, reader, deadline).await?;
             let pb::GetOfferResponse { event, offer, .. } = response.into_inner();
             (event.unwrap_or_default(), offer.unwrap_or_default())
         }

@@ -13,16 +13,15 @@ use onsale_domain::season::SeasonStatus;
 use onsale_domain::vault::Envelope;
 use onsale_domain::{Sale, Ticket};
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use tokio::time::Instant;
 use tonic::Status;
 
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{linearizable, parse_id};
-use crate::{Port, invoices, orders, status};
+use crate::{Port, invoices, orders, peer, status};
 
 /// Actions are computed for at most this many tickets, because each ticket's checks scan its whole order.
 const ACTIONS_MAX: usize = 100;
@@ -48,11 +47,7 @@ pub(crate) async fn get(
     let sale = SaleId(event_id);
     let location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     let mut details = match location {
-        Location::Remote(channel) => {
-            let mut leader = AfterSaleServiceClient::new(channel);
-            let request = peer_request(message, reader, Some(deadline));
-            reads::await_peer(deadline, leader.get_order_details(request)).await?.into_inner()
-        }
+        Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await?.into_inner(),
         Location::Local(replica) => {
             let is_own_shop = is_own_shop(port.router().cluster(), reader.partner);
             let history = port.router().cluster().and_then(|it| it.history());

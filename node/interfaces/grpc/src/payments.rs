@@ -7,8 +7,7 @@ use onsale_actors::codec::answer::AnswerDetail;
 use onsale_actors::codec::payment;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
-use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
-use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1::payments_service_server::PaymentsService;
 use onsale_proto::channel::v1::{
     AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest, FinishTestPaymentResponse,
@@ -20,7 +19,7 @@ use tonic::{Request, Response, Status};
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, parse_id};
-use crate::{CallCategory, Port, contacts, references, status};
+use crate::{CallCategory, Port, contacts, peer, references, status};
 
 #[derive(Clone)]
 pub struct Payments {
@@ -46,9 +45,7 @@ impl Payments {
         let replica = match location.await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = PaymentsServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_payment(request)).await?;
+                let response = peer::forward(channel, message, reader, deadline).await?;
                 return Ok(response.into_inner().payment.unwrap_or_default());
             }
         };

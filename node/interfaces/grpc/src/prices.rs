@@ -9,9 +9,7 @@ use onsale_domain::sale::QuoteQuery;
 use onsale_domain::shared_codes::Allowance;
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
-use onsale_engine::routing::peer::peer_request;
 use onsale_engine::shared_codes;
-use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
 use onsale_proto::channel::v1::prices_service_server::PricesService;
 use onsale_proto::channel::v1::{
     CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest, QuoteTicketsResponse,
@@ -20,7 +18,7 @@ use onsale_proto::channel::v1::{
 use tonic::{Request, Response, Status};
 
 use crate::reads::{self, Consistency, Location};
-use crate::{CallCategory, Port, status};
+use crate::{CallCategory, Port, peer, status};
 
 #[derive(Clone)]
 pub struct Prices(pub(crate) Port);
@@ -36,11 +34,7 @@ impl PricesService for Prices {
         let sale = SaleId(message.event_id);
         let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = PricesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.get_price_list(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let read =
             replica.read_now(move |sale, now_ms| (sale.price_list(), Offer::of(sale, None, reader.channel, now_ms)));
@@ -68,11 +62,7 @@ impl PricesService for Prices {
         let sale = SaleId(message.event_id);
         let replica = match reads::find_offer(&self.0, reader, sale, Consistency::Any, deadline).await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = PricesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.quote_tickets(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let channel = reader.channel;
         let quote_within = |allowances: Vec<Allowance>| {

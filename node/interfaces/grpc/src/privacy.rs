@@ -20,7 +20,7 @@ use onsale_proto::channel::v1::person::KnownBy;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::call::Call;
+use crate::call::{Call, RequestHead};
 use crate::status::bad_field;
 use crate::{Partners, Port, deadline, status, unary};
 
@@ -32,7 +32,7 @@ pub(crate) fn search_error(failure: SearchFailure) -> Status {
 }
 
 /// Seals the person in a request. A malformed request stays unsealed, and is refused later with all its violations.
-pub(crate) async fn seal<M: HasPersonalData>(
+pub(crate) async fn seal<M: HasPersonalData + Sync>(
     port: &Port,
     request: Request<M>,
 ) -> Result<Request<WithEnvelope<M>>, Status> {
@@ -108,7 +108,7 @@ pub(crate) struct SubjectCall<'a> {
 }
 
 impl<'a> SubjectCall<'a> {
-    pub fn new<M>(partners: &'a Partners, caller: Caller, request: &Request<M>) -> Result<SubjectCall<'a>, Status> {
+    pub fn new(partners: &'a Partners, caller: Caller, request: &dyn RequestHead) -> Result<SubjectCall<'a>, Status> {
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         Ok(SubjectCall { partners, caller, deadline })
     }
@@ -118,9 +118,9 @@ impl<'a> SubjectCall<'a> {
         Search::new(router, |organiser| scope.can_access(organiser), Some(self.caller.partner), self.deadline)
     }
 
-    async fn find<M>(
+    async fn find(
         port: &'a Port,
-        request: &Request<M>,
+        request: &dyn RequestHead,
         person: Option<&pb::Person>,
     ) -> Result<(SubjectCall<'a>, Findings), Status> {
         let partners = port.partners()?;

@@ -12,12 +12,12 @@ use onsale_domain::ids::{IdempotencyKey, SaleId};
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::{CallCategory, Port, deadline, reads, status};
+use crate::call::RequestHead;
+use crate::{CallCategory, Port, deadline, peer, reads, status};
 
 /// The rate limit for each partner. Probes do not count against its other limits.
 pub(crate) const CALLS_PER_S: u32 = 100;
@@ -58,7 +58,7 @@ pub async fn run(port: &Port, request: &Request<ProbeSalesRequest>, key: u128) -
     reads::await_peer(probe.deadline, probe.check_local(named_groups(request))).await
 }
 
-pub(crate) fn named_groups<T>(request: &Request<T>) -> Vec<GroupId> {
+pub(crate) fn named_groups(request: &dyn RequestHead) -> Vec<GroupId> {
     let groups = request.metadata().get_all(GROUP).iter();
     groups.filter_map(|group| group.to_str().ok()?.parse().ok()).collect()
 }
@@ -87,8 +87,7 @@ impl Probe<'_> {
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
-        let mut client = SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
-        client.probe_sales(request).await.map(drop)
+        peer::call(boxed(self.cluster.peer(node).ok_or_else(no_leader)?), request).await.map(drop)
     }
 
     async fn check_local(&self, groups: Vec<GroupId>) -> Result<(), Status> {

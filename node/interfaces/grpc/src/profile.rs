@@ -11,6 +11,7 @@ use onsale_proto::channel::v1::{
 };
 use tonic::{Request, Status};
 
+use crate::call::RequestHead;
 use crate::{CallCategory, Port, reads, status};
 
 pub fn get(port: &Port, request: &Request<GetProfileRequest>) -> Result<GetProfileResponse, Status> {
@@ -59,7 +60,7 @@ pub async fn upload(port: &Port, request: &Request<GetUploadRequest>) -> Result<
 
 /// Admits a call, and returns the map and the organiser of an event that the caller may see. An `event_id` of 0 selects
 /// the organiser that the caller is restricted to, or else the default one.
-fn organiser<T>(port: &Port, request: &Request<T>, event_id: u64) -> Result<(Arc<Map>, String), Status> {
+fn organiser(port: &Port, request: &dyn RequestHead, event_id: u64) -> Result<(Arc<Map>, String), Status> {
     let (reader, _) = reads::admit(port, CallCategory::Reporting, request)?;
     let router = port.router();
     let cluster = router.cluster();

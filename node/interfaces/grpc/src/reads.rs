@@ -11,8 +11,9 @@ use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1::FailureReason;
 use tokio::time::Instant;
-use tonic::{Request, Status};
+use tonic::Status;
 
+use crate::call::RequestHead;
 use crate::{CallCategory, Port, deadline, status};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -95,7 +96,11 @@ pub(crate) fn check_draft(port: &Port, reader: ReaderIdentity, sale: SaleId) -> 
 }
 
 /// Admits a read, and returns its caller and deadline.
-pub fn admit<T>(port: &Port, lane: CallCategory, request: &Request<T>) -> Result<(ReaderIdentity, Instant), Status> {
+pub(crate) fn admit(
+    port: &Port,
+    lane: CallCategory,
+    request: &dyn RequestHead,
+) -> Result<(ReaderIdentity, Instant), Status> {
     let reader = port.admit_reader(lane, request)?;
     let deadline = deadline::for_call(request.metadata(), port.timeout())?;
     Ok((reader, deadline))

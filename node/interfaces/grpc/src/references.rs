@@ -5,6 +5,7 @@
 mod key;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use onsale_actors::codec::record;
 use onsale_domain::ids::{HoldId, PartnerId};
 use onsale_domain::outcome::Done;
@@ -16,6 +17,7 @@ use tokio::time::{Instant, timeout_at};
 use tonic::{Request, Status};
 use tonic_types::FieldViolation;
 
+use crate::call::RequestHead;
 use crate::{Partners, Port, deadline, status};
 
 const BYTES_MAX: usize = 255;
@@ -86,11 +88,7 @@ referenced! { request, part:
 /// Prepares a unary call. It does nothing to one without a reference.
 pub(crate) async fn accept<M: Referenced>(port: &Port, request: &mut Request<M>) -> Result<(), Status> {
     if request.get_mut().fields().is_some_and(|(.., text)| !text.is_empty()) {
-        let partners = port.partners()?;
-        let partner = partners.caller(request)?.partner;
-        let deadline = deadline::for_call(request.metadata(), port.timeout())?;
-        // Boxed, so that other calls do not carry this future.
-        let scope = Box::pin(Scope::read(partners, partner, deadline)).await?;
+        let scope = scope_of(port, request)?.await?;
         if let Some(reference) = take(&scope, request.get_mut()).map_err(status::bad_request)? {
             request.extensions_mut().insert(reference);
         }
@@ -98,24 +96,35 @@ pub(crate) async fn accept<M: Referenced>(port: &Port, request: &mut Request<M>)
     Ok(())
 }
 
+/// Boxed, so that calls without a reference do not carry this future.
+fn scope_of<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<BoxFuture<'a, Result<Scope, Status>>, Status> {
+    let partners = port.partners()?;
+    let partner = partners.caller(request)?.partner;
+    let deadline = deadline::for_call(request.metadata(), port.timeout())?;
+    Ok(Box::pin(Scope::read(partners, partner, deadline)))
+}
+
 /// Takes the reference out of a message, and sets the key that stands for it.
 #[inline]
 pub(crate) fn take<M: Referenced>(scope: &Scope, message: &mut M) -> Result<Option<Reference>, Refused> {
-    let Some((event_id, hold_id, key, text)) = message.fields().filter(|(.., text)| !text.is_empty()) else {
-        return Ok(None);
-    };
+    let fields = message.fields().filter(|(.., text)| !text.is_empty());
+    fields.map(|fields| replace(scope, M::METHOD, fields)).transpose()
+}
+
+fn replace(scope: &Scope, method: usize, fields: Fields<'_>) -> Result<Reference, Refused> {
+    let (event_id, hold_id, key, text) = fields;
     if !key.is_empty() {
         return Err(invalid("cannot be combined with idempotency_key: leave one of the two empty"));
     }
     let reference = Reference(validate(text)?.into());
     text.clear();
-    *key = key::derive(&scope.salt, scope.partner, event_id, M::METHOD, &reference.0);
+    *key = key::derive(&scope.salt, scope.partner, event_id, method, &reference.0);
     if let Some(hold_id) = hold_id.filter(|it| it.is_empty()) {
         let random: [u8; attempt::LEN] =
             onsale_auth::secret::random().map_err(|error| invalid(&format!("cannot be given a hold ID: {error}")))?;
         *hold_id = [&key[..16 - attempt::LEN], &random[..]].concat().into();
     }
-    Ok(Some(reference))
+    Ok(reference)
 }
 
 /// Returns the ID of the hold that answered a request for `proposed`. Call it before reading the seats of `done`.

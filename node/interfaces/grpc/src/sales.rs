@@ -3,6 +3,8 @@
 mod hold;
 mod search;
 
+use std::sync::Arc;
+
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_actors::codec::record;
@@ -14,9 +16,9 @@ use onsale_domain::outcome::{Done, SeatRuns};
 use onsale_domain::rejection::Rejection;
 use onsale_domain::sale::HoldLookup;
 use onsale_engine::input::{self, CallerIdentity, ToRecord, Violations};
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::seat_names::SeatNames;
-use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
+use onsale_engine::trace::CallSpan;
 use onsale_proto::channel::v1::sales_service_server::SalesService;
 use onsale_proto::channel::v1::{
     CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse, ConfirmHoldRequest,
@@ -27,9 +29,10 @@ use onsale_proto::channel::v1::{
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
+use crate::call::RequestHead;
 use crate::orders::{self, order_message};
 use crate::reads::{self, Consistency, Location};
-use crate::{CallCategory, Port, deadline, output, references, seat_labels, status, unary};
+use crate::{CallCategory, Partners, Port, deadline, output, peer, references, seat_labels, status, unary};
 
 /// A partner's request that the sale has executed successfully.
 pub(crate) struct Executed<M> {
@@ -92,9 +95,7 @@ impl Sales {
             }
             Ok(Location::Remote(channel)) => {
                 let request = GetHoldRequest { event_id, hold_id: hold_id.clone(), name_seats: false };
-                let request = peer_request(request, reader, Some(deadline));
-                let mut client = SalesServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_hold(request)).await;
+                let response = peer::forward(channel, request, reader, deadline).await;
                 let response = response.ok()?.into_inner();
                 // If the hold's seats have changed since, its price no longer belongs to this response.
                 response.price.filter(|_| response.seats == output::runs(&places))
@@ -104,17 +105,21 @@ impl Sales {
     }
 
     /// Admits a request, converts it to a command record, and submits that to the sale's leader.
-    pub(crate) async fn execute<M: ToRecord>(&self, request: Request<M>) -> Result<Executed<M>, Status> {
+    pub(crate) async fn execute<M: ToRecord + Sync>(&self, request: Request<M>) -> Result<Executed<M>, Status> {
+        let submission = self.prepare(&request, request.get_ref())?;
+        let (message, reader, deadline) = (request.into_inner(), submission.reader, submission.deadline);
+        let (log_index, done, detail) = submission.submit().await?;
+        Ok(Executed { message, log_index, done, detail, reader, deadline })
+    }
+
+    fn prepare(&self, request: &dyn RequestHead, message: &dyn ToRecord) -> Result<Submission<'_>, Status> {
         let partners = self.port.partners()?;
-        let caller = partners.admit(&request)?;
+        let caller = partners.admit(request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
-        let span = crate::call_span(&request);
-        let reference = request.extensions().get::<references::Reference>().cloned();
-        let message = request.into_inner();
         let mut record = Vec::with_capacity(128);
         let keys = partners.pass_keys.as_ref();
-        input::encode(&message, CallerIdentity::of(&caller), keys, &mut record).map_err(status::invalid_input)?;
-        if let Some(reference) = reference {
+        input::encode(message, CallerIdentity::of(&caller), keys, &mut record).map_err(status::invalid_input)?;
+        if let Some(reference) = request.extensions().get::<references::Reference>() {
             record = reference.attach(&record).map_err(status::bad_request)?;
         }
         // During an upgrade, refuse commands that need a newer version ("level") of the log than the cluster has.
@@ -122,13 +127,31 @@ impl Sales {
         if min_level > partners.router.log_level() {
             return Err(status::upgrade_unfinished(min_level));
         }
-        let record = input::with_voucher_keys(&message, &record).unwrap_or(record);
+        let record = input::with_voucher_keys(message, &record).unwrap_or(record);
         let sale = SaleId(message.event_id());
         partners.check_visible(&caller, sale)?;
-        let reply = unary::submit_detailed(&partners.gateway, sale, record, deadline, span);
-        let (answer, detail) = reply.await;
+        let (reader, span) = (ReaderIdentity::of(&caller), crate::call_span(request));
+        Ok(Submission { partners, sale, record, reader, deadline, span })
+    }
+}
+
+/// An admitted command, ready for the sale's leader.
+struct Submission<'a> {
+    partners: &'a Partners,
+    sale: SaleId,
+    record: Vec<u8>,
+    reader: ReaderIdentity,
+    deadline: Instant,
+    span: Option<Arc<CallSpan>>,
+}
+
+impl Submission<'_> {
+    /// Returns the command's log index and result.
+    async fn submit(self) -> Result<(u64, Done, Option<AnswerDetail>), Status> {
+        let Submission { partners, sale, record, deadline, span, .. } = self;
+        let (answer, detail) = unary::submit_detailed(&partners.gateway, sale, record, deadline, span).await;
         let (log_index, done) = status::into_result(answer, partners.clock.now_ms())?;
-        Ok(Executed { message, log_index, done, detail, reader: ReaderIdentity::of(&caller), deadline })
+        Ok((log_index, done, detail))
     }
 }
 
@@ -296,11 +319,7 @@ impl SalesService for Sales {
         let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = SalesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.get_hold(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let read = replica.read_now(move |sale, now_ms| {
             let hold = sale.look_up_hold(id);
@@ -341,11 +360,7 @@ impl SalesService for Sales {
         let location = reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = SalesServiceClient::new(channel);
-                return reads::await_peer(deadline, client.get_order(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let read = replica.read(move |sale| (sale.order(id), orders::extras(sale, id)));
         let (order, extras) = reads::await_local(deadline, linearizable(&replica, read)).await?;

@@ -16,19 +16,18 @@ use futures::future::try_join_all;
 use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::season::queries::GetRenewal;
 use onsale_engine::input::{Checkout, Violations};
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::sales_service_server::SalesService as _;
-use onsale_proto::channel::v1::season_service_client::SeasonServiceClient;
 use onsale_proto::channel::v1::season_service_server::SeasonService;
 use onsale_proto::channel::v1::{FailureReason, SeasonState};
 use tokio::time::{Instant, sleep};
 use tonic::{Request, Response, Status};
 
-use crate::call::Call;
+use crate::call::{Call, RequestHead};
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Executed, Sales, id_or_key, parse_id};
-use crate::{CallCategory, Port, deadline, output, references, seat_labels, status};
+use crate::{CallCategory, Port, deadline, output, peer, references, seat_labels, status};
 
 /// The pause between polls of a round. It doubles each time.
 const PAUSE_MIN: Duration = Duration::from_millis(10);
@@ -49,7 +48,7 @@ impl Seasons {
     }
 
     /// Checks that the caller may sell all these events, before any of them is changed. Returns the call's deadline.
-    fn admit<T>(&self, request: &Request<T>, first: u64, others: &[u64]) -> Result<Instant, Status> {
+    fn admit(&self, request: &dyn RequestHead, first: u64, others: &[u64]) -> Result<Instant, Status> {
         let partners = self.port.partners()?;
         let scope = partners.caller(request)?.organiser_scope();
         let mut violations = Violations::default();
@@ -77,9 +76,7 @@ impl Seasons {
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
                 let message = pb::GetSeasonRequest { event_id, order_id: order_id.clone(), with_orders: false };
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = SeasonServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_season(request)).await?;
+                let response = peer::forward(channel, message, reader, deadline).await?;
                 Ok(response.into_inner())
             }
             Location::Local(replica) => {

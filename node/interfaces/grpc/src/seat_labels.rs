@@ -10,7 +10,6 @@ use onsale_domain::outcome::SeatRuns;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_plan::labels::{Labels, Place};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use onsale_proto::channel::v1::hold_line::Line;
 use prost::Message as _;
 use tokio::sync::{Mutex, Semaphore};
@@ -20,8 +19,7 @@ use tonic_types::StatusExt as _;
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
-use crate::seat_maps::LAYOUT_BYTES_MAX;
-use crate::{Port, deadline, status};
+use crate::{Port, deadline, peer, status};
 
 /// The cache has at most this many seats, of about 100 bytes each, and this many events.
 const CACHED_SEATS_MAX: usize = 400_000;
@@ -30,7 +28,7 @@ const CACHED_EVENTS_MAX: usize = 256;
 const DOWNLOADS_MAX: usize = 8;
 
 /// A request that can name seats by label.
-pub(crate) trait Labelled: Send {
+pub(crate) trait Labelled: Send + Sync {
     /// Returns the event, if the request or its response needs labels.
     fn labelled_event(&self) -> Option<u64>;
     fn resolve(&mut self, labels: &Labels) -> Result<(), Status>;
@@ -116,8 +114,7 @@ pub(crate) async fn read(
         }
         let if_none_match = known.as_ref().map(|it| it.etag.clone()).unwrap_or_default();
         let message = pb::GetSeatMapRequest { event_id, if_none_match, ..Default::default() };
-        let mut client = CatalogueServiceClient::new(channel).max_decoding_message_size(LAYOUT_BYTES_MAX);
-        let response = client.get_seat_map(peer_request(message, reader, Some(deadline))).await?.into_inner();
+        let response = peer::call(channel, peer_request(message, reader, Some(deadline))).await?;
         match known {
             Some(known) if known.etag == response.etag => Ok(known.labels),
             _ => cache.get_or_insert(event_id, response.etag, || response.seat_map).await,

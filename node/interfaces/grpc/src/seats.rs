@@ -25,14 +25,12 @@ use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::stream_end::stream_end;
-use crate::{CallCategory, Port, deadline, staleness, status};
+use crate::{CallCategory, Port, deadline, peer, staleness, status};
 
 const CHANGES_PER_MESSAGE: usize = 2000;
 /// How long to wait for this replica to reach a later revision, such as one from the leader's snapshot.
 const CATCH_UP_MAX: Duration = Duration::from_secs(2);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(20);
-/// The largest response accepted from a peer. The bitmaps of ten million seats are below 4 MiB.
-const PEER_BYTES_MAX: usize = 64 << 20;
 
 #[derive(Clone)]
 pub struct Seats(Port, onsale_engine::seat_names::SeatNames);
@@ -65,11 +63,7 @@ impl SeatsService for Seats {
                 let view = reads::await_local(deadline, seats).await?;
                 Ok(Response::new(snapshot(sale, view)))
             }
-            Location::Remote(channel) => {
-                let mut client = SeatsServiceClient::new(channel).max_decoding_message_size(PEER_BYTES_MAX);
-                let request = peer_request(message, reader, Some(deadline));
-                reads::await_peer(deadline, client.get_seats(request)).await
-            }
+            Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await,
         }
     }
 

@@ -7,8 +7,9 @@ use futures::future::BoxFuture;
 use onsale_auth::Caller;
 use onsale_domain::ids::SaleId;
 use onsale_proto::channel::v1::FailureReason;
-use tonic::{Request, Status};
+use tonic::Status;
 
+use crate::call::RequestHead;
 use crate::metrics::Method;
 use crate::{Partners, Port, deadline, status};
 
@@ -45,10 +46,10 @@ pub(crate) fn partner_stream_end(
 }
 
 /// Like [`partner_stream_end`], for either port. A forwarded stream only times out, because the peer checks the rest.
-pub(crate) fn stream_end<T>(
+pub(crate) fn stream_end(
     port: &Port,
     method: Method,
-    request: &Request<T>,
+    request: &dyn RequestHead,
     event_id: u64,
 ) -> Result<BoxFuture<'static, Status>, Status> {
     let timeout = deadline::timeout(request.metadata())?;

@@ -15,9 +15,8 @@ use onsale_domain::ticket_numbers::NumberEnding;
 use onsale_domain::vault::Envelope;
 use onsale_domain::{Sale, TicketNumber};
 use onsale_engine::privacy::Decryptor;
-use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_engine::seat_names::SeatNames;
-use onsale_proto::channel::v1::tickets_service_client::TicketsServiceClient;
 use onsale_proto::channel::v1::tickets_service_server::TicketsService;
 use onsale_proto::channel::v1::{
     BuyTicketsRequest, BuyTicketsResponse, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
@@ -33,7 +32,7 @@ use crate::inventory::{entry_period, trip_message};
 use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
-use crate::{CallCategory, Port, buying, references, status, unary};
+use crate::{CallCategory, Port, buying, peer, references, status, unary};
 
 /// For so few signatures, waking another thread costs about as much as it would take over.
 const SIGNED_IN_PLACE_MAX: usize = 6;
@@ -124,9 +123,7 @@ impl Tickets {
         let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
-                let request = peer_request(message.clone(), reader, Some(deadline));
-                let mut client = TicketsServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_tickets(request)).await;
+                let response = peer::forward(channel, message.clone(), reader, deadline).await;
                 return Ok(response?.into_inner());
             }
         };

@@ -24,9 +24,8 @@ use onsale_domain::outcome::Done;
 use onsale_domain::rejection::Rejection;
 use onsale_domain::waiting_room::shuffle;
 use onsale_engine::input::{self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations};
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::trace::CallSpan;
-use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::admission_service_server::AdmissionService;
 use onsale_proto::channel::v1::{
     ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest, JoinBatchResponse,
@@ -44,7 +43,7 @@ use crate::meter::CallMeter;
 use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::stream_end::partner_stream_end;
-use crate::{CallCategory, Partners, contacts, deadline, status, unary};
+use crate::{CallCategory, Partners, contacts, deadline, peer, status, unary};
 
 pub(crate) use self::captcha::CaptchaCheck;
 pub use self::captcha::CaptchaError;
@@ -73,9 +72,9 @@ impl Admission {
     }
 
     /// Executes a message's command in the sale, and returns its log index and result.
-    async fn execute<M: ToRecord>(
+    async fn execute(
         &self,
-        message: &M,
+        message: &(dyn ToRecord + Sync),
         identity: CallerIdentity,
         deadline: Instant,
         span: Option<Arc<CallSpan>>,
@@ -340,11 +339,7 @@ impl AdmissionService for Admission {
         let location = reads::find_replica(&self.rooms.port, reader, sale, Consistency::Any, deadline);
         let replica = match location.await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = AdmissionServiceClient::new(channel);
-                return reads::await_peer(deadline, client.proof(request)).await;
-            }
+            Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
         let proof = reads::await_local(deadline, replica.proof(visitor, reader.partner)).await?;
         let proof = proof

@@ -20,7 +20,7 @@ use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
-use crate::call::Call;
+use crate::call::{Call, RequestHead};
 use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::privacy::seal_person;
@@ -120,9 +120,9 @@ fn rejected(reason: Rejection) -> Status {
 }
 
 impl<'a> Subject<'a> {
-    fn new<T>(
+    fn new(
         port: &'a Port,
-        request: &Request<T>,
+        request: &dyn RequestHead,
         tickets: Option<&pb::OldTickets>,
         (event_id, hold): (u64, u128),
     ) -> Result<Subject<'a>, Status> {

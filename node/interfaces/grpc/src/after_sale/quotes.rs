@@ -10,16 +10,15 @@ use onsale_domain::after_sale::Deal;
 use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::input::Violations;
-use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with, peer_request};
+use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_proto::channel::v1::make_deal_request::Deal as Made;
 use onsale_proto::channel::v1::quote_deal_request::Deal as Quoted;
 use tonic::{Request, Status};
 
 use crate::orders::with_premium;
 use crate::reads::{self, Consistency, Location};
-use crate::{CallCategory, Port, gift_cards, status};
+use crate::{CallCategory, Port, gift_cards, peer, status};
 
 /// Quotes a deal on the event's leader. A code that is none of the event's vouchers may be a gift card.
 pub(super) async fn deal_or_gift_card(
@@ -31,11 +30,7 @@ pub(super) async fn deal_or_gift_card(
     let event = SaleId(message.event_id);
     let replica = match reads::find_replica(port, reader, event, Consistency::Leader, deadline).await? {
         Location::Local(replica) => replica,
-        Location::Remote(channel) => {
-            let mut leader = AfterSaleServiceClient::new(channel);
-            let call = leader.quote_deal(peer_request(message, reader, Some(deadline)));
-            return Ok(reads::await_peer(deadline, call).await?.into_inner());
-        }
+        Location::Remote(channel) => return Ok(peer::forward(channel, message, reader, deadline).await?.into_inner()),
     };
     reads::await_local(deadline, replica.read_barrier()).await?;
     let copy = message.clone();

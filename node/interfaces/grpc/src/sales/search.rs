@@ -13,7 +13,6 @@ use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use onsale_domain::ids::SaleId;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::{FindOrdersRequest, FindOrdersResponse, FoundOrder};
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Request, Status};
@@ -22,7 +21,7 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use super::Sales;
 use crate::orders::{extras, order_message};
 use crate::probe::{GROUP, named_groups, no_leader};
-use crate::{CallCategory, Port, reads, references, status};
+use crate::{CallCategory, Port, peer, reads, references, status};
 
 /// The metadata with a checksum of all events and their groups. Nodes that disagree could overlook a new or moved event.
 const PLACEMENT: &str = "x-onsale-placement";
@@ -107,8 +106,7 @@ impl Search<'_> {
         for group in groups {
             request.metadata_mut().append(GROUP, group.into());
         }
-        let mut client = SalesServiceClient::new(boxed(self.cluster.peer(node).ok_or_else(no_leader)?));
-        Ok(client.find_orders(request).await?.into_inner())
+        peer::call(boxed(self.cluster.peer(node).ok_or_else(no_leader)?), request).await
     }
 
     async fn prove_leadership(&self, id: GroupId) -> Result<u64, Status> {

@@ -10,17 +10,16 @@ use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_domain::rejection::Rejection;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::LeaderLocation;
-use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::wait_times::WaitTimes;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::StatusManyRequest;
-use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use tokio::time::{Duration, Instant};
 use tonic::Status;
 
 use super::{overview, position};
 use crate::reads::{self, Consistency, Location};
-use crate::{Port, status};
+use crate::{Port, peer, status};
 
 /// How long to wait for the leader when this node's own result can serve as a fallback.
 const LEADER_WAIT: Duration = Duration::from_millis(250);
@@ -49,9 +48,7 @@ impl Rooms {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let message = pb::GetRoomRequest { event_id: sale.0 };
-                let request = peer_request(message, reader, Some(deadline));
-                let mut client = AdmissionServiceClient::new(channel);
-                let response = reads::await_peer(deadline, client.get_room(request)).await?;
+                let response = peer::forward(channel, message, reader, deadline).await?;
                 return Ok(response.into_inner());
             }
         };
@@ -179,9 +176,7 @@ async fn read_remote(
         visitors: visitors.into_iter().map(encode_id).collect(),
         linearizable: consistency == Consistency::Linearizable,
     };
-    let request = peer_request(message, reader, Some(deadline));
-    let mut client = AdmissionServiceClient::new(channel);
-    let response = reads::await_peer(deadline, client.status_many(request)).await?;
+    let response = peer::forward(channel, message, reader, deadline).await?;
     Ok(response.into_inner().places)
 }
 

@@ -1,0 +1,139 @@
+//! Lists the handler of each rpc that takes one request message, and routes calls to them.
+
+use std::sync::Arc;
+
+use bytes::Bytes;
+use hyper::body::Body as HttpBody;
+use onsale_proto::channel::v1::account_service_server::AccountService;
+use onsale_proto::channel::v1::admission_service_server::AdmissionService;
+use onsale_proto::channel::v1::after_sale_service_server::AfterSaleService;
+use onsale_proto::channel::v1::basket_service_server::BasketService;
+use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
+use onsale_proto::channel::v1::payments_service_server::PaymentsService;
+use onsale_proto::channel::v1::prices_service_server::PricesService;
+use onsale_proto::channel::v1::sales_service_server::SalesService;
+use onsale_proto::channel::v1::season_service_server::SeasonService;
+use onsale_proto::channel::v1::seats_service_server::SeatsService;
+use onsale_proto::channel::v1::tickets_service_server::TicketsService;
+use onsale_proto::channel::v1::webhook_service_server::WebhookService;
+use tonic::body::Body;
+use tonic::service::Routes;
+use tower::Service as _;
+
+use crate::account::Accounts;
+use crate::after_sale::AfterSale;
+use crate::basket::Baskets;
+use crate::catalogue::Catalogue;
+use crate::handlers::{Handlers, ResponseFuture, streaming, unary};
+use crate::metrics::Method;
+use crate::payments::Payments;
+use crate::prices::Prices;
+use crate::sales::Sales;
+use crate::season::Seasons;
+use crate::seats::Seats;
+use crate::tickets::Tickets;
+use crate::waiting_room::Admission;
+use crate::webhooks::Webhooks;
+use crate::{Port, direct};
+
+/// Adds the handlers of each service that is `Some`. It fails to compile unless it lists as many rpcs as the API has.
+macro_rules! add_handlers {
+    ($handlers:ident; $($trait:ident for $service:expr => $($unary:ident)+ $(, streams $stream:ident)?;)+) => {
+        $(if let Some(service) = $service {
+            let service = Arc::new(service);
+            $($handlers.add(&service, |it, request| $trait::$unary(it, request), unary);)+
+            $($handlers.add(&service, |it, request| $trait::$stream(it, request), streaming);)?
+        })+
+        const LISTED: &[&str] = &[$($(stringify!($unary),)+ $(stringify!($stream),)?)+];
+        // `Session` and `Multiplex` take a stream of requests, and keep their generated servers.
+        const _: () = assert!(LISTED.len() + 2 == onsale_proto::ALL_PARTNER_METHODS.len(), "list each rpc once");
+    };
+}
+
+fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) -> Handlers {
+    let (mut handlers, partners) = (Handlers::new(bytes_max), port.partners().ok());
+    add_handlers! { handlers;
+        AdmissionService for Some(admission) =>
+            join join_many join_batch status status_many leave claim proof get_room join_waitlist list_pass_keys,
+            streams watch_place;
+        AfterSaleService for Some(AfterSale::new(port.clone())) =>
+            quote_return get_terms quote_deal quote_date_exchange exchange_date quote_resale list_offers get_case
+            get_group join_group return_tickets make_deal give_ticket offer_gift accept_gift recall_gift give_back_gift
+            change_waitlist_place get_waitlist_place offer_ticket describe_ticket describe_order set_answers
+            ask_reminder export_subject erase_subject get_invoices get_contact correct_contact attach_referral
+            report_visits check_member confirm_consent withdraw_consent list_consents disown_order list_orders
+            get_order_details announce_shop send_link revoke_token list_revoked_tokens get_erasure;
+        BasketService for Some(Baskets::new(port.clone())) =>
+            start_basket_payment get_basket;
+        CatalogueService for Some(Catalogue::new(port.clone())) =>
+            get_flags get_offer get_profile get_upload list_events search_events get_event get_seat_map;
+        PaymentsService for Some(Payments::new(port.clone())) =>
+            start_payment abandon_payment finish_test_payment get_payment;
+        PricesService for Some(Prices(port.clone())) =>
+            get_price_list quote_tickets;
+        SalesService for Some(sales.clone()) =>
+            place_hold find_orders probe_sales change_hold hold_add_ons extend_hold release_hold release_seats
+            confirm_hold cancel_order get_hold get_order, streams watch_orders;
+        SeasonService for Some(Seasons::new(port.clone())) =>
+            hold_season release_season confirm_season start_season_payment cancel_season get_renewal get_season;
+        SeatsService for Some(Seats::new(port.clone())) =>
+            get_inventory get_seats, streams watch_seats;
+        TicketsService for Some(Tickets::new(port.clone())) =>
+            get_tickets buy_tickets get_google_pass get_apple_pass reissue_ticket;
+        AccountService for partners.cloned().map(Accounts) =>
+            read_feed get_statement, streams watch_feed;
+        WebhookService for partners.cloned().map(Webhooks) =>
+            create_webhook list_webhooks update_webhook delete_webhook rotate_webhook_secret test_webhook
+            redeliver_webhook;
+    }
+    handlers
+}
+
+/// The services of one port.
+pub(crate) struct Services {
+    handlers: Handlers,
+    sales: Sales,
+}
+
+impl Services {
+    pub fn new(port: Port, admission: Admission, bytes_max: usize) -> Arc<Services> {
+        let sales = Sales::new(port.clone());
+        Arc::new(Services { handlers: handlers(&port, &sales, admission, bytes_max), sales })
+    }
+
+    /// Serves a call on the peer port.
+    pub fn serve_peer(&self, request: hyper::Request<Body>) -> ResponseFuture {
+        self.handlers.serve(Method::from_path(request.uri().path()), request)
+    }
+
+    /// Serves a call on the partner port, or passes it to `others` if it has no handler. Holds and confirmations are
+    /// the most frequent calls, so they bypass tonic if they can.
+    pub fn serve_partner<B>(self: &Arc<Self>, request: hyper::Request<B>, others: &mut Routes) -> ResponseFuture
+    where
+        B: HttpBody<Data = Bytes> + Send + Unpin + 'static,
+        B::Error: std::error::Error + Send + Sync,
+    {
+        match Method::from_path(request.uri().path()) {
+            method @ Method::PLACE_HOLD => {
+                let services = Arc::clone(self);
+                Box::pin(async move {
+                    match direct::read(request, services.handlers.bytes_max).await {
+                        Ok(request) => Ok(direct::respond(services.sales.place_hold(request).await)),
+                        Err(request) => services.handlers.serve(method, request).await,
+                    }
+                })
+            }
+            method @ Method::CONFIRM_HOLD => {
+                let services = Arc::clone(self);
+                Box::pin(async move {
+                    match direct::read(request, services.handlers.bytes_max).await {
+                        Ok(request) => Ok(direct::respond(services.sales.confirm_hold(request).await)),
+                        Err(request) => services.handlers.serve(method, request).await,
+                    }
+                })
+            }
+            method if self.handlers.contains(method) => self.handlers.serve(method, request.map(Body::new)),
+            _ => Box::pin(others.call(request)),
+        }
+    }
+}
