@@ -288,8 +288,8 @@ impl Search {
         tag: Option<Tag>,
     ) -> BoxFuture<'a, Result<Findings, SearchFailure>> {
         Box::pin(async move {
-            // No entry has the number `u32::MAX`, so that request only checks the master key and reports whether the event
-            // has data.
+            // No entry has the number `u32::MAX`, so that request only checks the master key and reports whether the
+            // event has data.
             let (tag, from) = match (wanted, tag) {
                 (_, Some(tag)) => (tag.to_bytes(), 0),
                 (Criterion::Entry(event, number), _) if *event == event_id => (Vec::new(), *number),
