@@ -1,4 +1,4 @@
-"""Checks the structure of the crates under node/ and of the client library, as ARCHITECTURE.md describes it.
+"""Checks the structure of the workspace's crates, as ARCHITECTURE.md describes it.
 
 - No crate depends on one that it must not know, directly or through others.
 - In the layers of the server, sibling modules form no cycle, at any depth. A module may use what its parent defines.
@@ -18,11 +18,25 @@ from pathlib import Path
 
 FORBIDDEN = {
     "onsale-ctl": {"onsale-server", "onsale-engine"},
-    "onsale-client": {"onsale-actors", "onsale-cluster", "onsale-domain", "onsale-units"},
+    "onsale-client": {
+        "onsale-actors",
+        "onsale-cluster",
+        "onsale-core",
+        "onsale-domain",
+        "onsale-log",
+        "onsale-map",
+        "onsale-units",
+    },
+    "onsale-cluster": {"onsale-proto"},
+    "onsale-core": {"onsale-domain"},
     "onsale-grpc": {"onsale-http", "onsale-admin"},
     "onsale-http": {"onsale-grpc"},
-    "onsale-locale": {"onsale-domain", "onsale-proto"},
+    "onsale-locale": {"onsale-core", "onsale-domain", "onsale-log", "onsale-proto"},
 }
+# These are reached through other crates, but their items must stay out of reach.
+FORBIDDEN_DIRECTLY = {"onsale-ctl": {"onsale-cluster"}}
+CHECKED_FOR_CYCLES = ["node/*", "node/*/*", "proto/clients/*"]
+OTHER_CRATES = ["actors", "actors/*", "cluster", "cluster/*", "proto", "proto/*"]
 # Tools and libraries, which are not layers of the server.
 MAY_HAVE_CYCLES = {"ctl", "tools", "index", "payments", "plan", "post", "prices", "statements"}
 
@@ -37,7 +51,16 @@ INLINE_MODULE = re.compile(r"^(?:pub\S* )?mod (\w+) \{$(.*?)^\}", re.MULTILINE |
 ITEM = re.compile(r"^(?:\S+ )*?(?:fn|struct|enum|trait|type|const(?! fn)|static) (\w+)", re.MULTILINE)
 USE = re.compile(r"\buse ([^;]+);")
 BARE_LEVEL = re.compile(r"level(?:\(\)|\.get\(\))?\s*(?:[<>]=?|[=!]=)\s*[1-9]|must_have_reached\(\d")
-SOURCES = ["actors/src", "actors/domain/src", "cluster/src", "chaos-tests/src", "node/*/src", "node/*/*/src"]
+SOURCES = [
+    "actors/src",
+    "actors/core/src",
+    "actors/domain/src",
+    "cluster/src",
+    "cluster/map/src",
+    "chaos-tests/src",
+    "node/*/src",
+    "node/*/*/src",
+]
 
 
 def imports(tree: str) -> Iterator[tuple[str, ModulePath]]:
@@ -120,18 +143,22 @@ class Crate:
 def bare_levels(root: Path) -> Iterator[str]:
     for file in sorted(file for directory in SOURCES for file in root.glob(f"{directory}/**/*.rs")):
         for found in BARE_LEVEL.findall(COMMENT_OR_LITERAL.sub("", file.read_text())):
-            yield f"{file.relative_to(root)} has `{found}`: use a `Feature` from actors/domain/src/features.rs"
+            yield f"{file.relative_to(root)} has `{found}`: use a `Feature` from actors/core/src/features.rs"
+
+
+def manifests(root: Path, directories: list[str]) -> list[Path]:
+    return sorted(file for directory in directories for file in root.glob(f"{directory}/Cargo.toml"))
 
 
 def violations(root: Path) -> Iterator[str]:
     yield from bare_levels(root)
     dependencies: dict[str, set[str]] = {}
-    crates = ["node/*", "node/*/*", "proto/clients/*"]
-    for file in sorted(file for directory in crates for file in root.glob(f"{directory}/Cargo.toml")):
+    checked = manifests(root, CHECKED_FOR_CYCLES)
+    for file in checked + manifests(root, OTHER_CRATES):
         manifest = tomllib.loads(file.read_text())
         name = manifest["package"]["name"]
         dependencies[name] = set(manifest.get("dependencies", {}))
-        if name.removeprefix("onsale-") not in MAY_HAVE_CYCLES:
+        if file in checked and name.removeprefix("onsale-") not in MAY_HAVE_CYCLES:
             crate = Crate(file.parent / "src/lib.rs")
             yield from (f"{name} has a module cycle: {cycle}" for cycle in crate.cycles())
 
@@ -140,6 +167,9 @@ def violations(root: Path) -> Iterator[str]:
 
     for name, forbidden in FORBIDDEN.items():
         yield from (f"{name} must not depend on {other}" for other in sorted(reachable(name) & forbidden))
+    for name, forbidden in FORBIDDEN_DIRECTLY.items():
+        direct = dependencies.get(name, set())
+        yield from (f"{name} must not depend directly on {other}" for other in sorted(direct & forbidden))
 
 
 if __name__ == "__main__":

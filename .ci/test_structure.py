@@ -10,7 +10,7 @@ LIB = "mod a;\nmod b;\n"
 A = "use crate::b::B;\npub struct A;\n"
 
 
-def check(sources, manifests=None):
+def check(sources, manifests=None, parent="node"):
     files = {f"api/src/{name}.rs": text for name, text in sources.items()}
     for name, needs in {"onsale-api": [], **(manifests or {})}.items():
         directory = name.removeprefix("onsale-")
@@ -19,7 +19,7 @@ def check(sources, manifests=None):
         files.setdefault(f"{directory}/src/lib.rs", "")
     with tempfile.TemporaryDirectory() as root:
         for name, text in files.items():
-            file = Path(root, "node", name)
+            file = Path(root, parent, name)
             file.parent.mkdir(parents=True, exist_ok=True)
             file.write_text(text)
         return "\n".join(violations(Path(root)))
@@ -52,6 +52,16 @@ class Structure(unittest.TestCase):
     def test_indirect_dependency_is_refused(self):
         manifests = {"onsale-ctl": ["onsale-tools"], "onsale-tools": ["onsale-server"]}
         self.assertEqual(check({}, manifests), "onsale-ctl must not depend on onsale-server")
+
+    def test_manifests_outside_node_are_read(self):
+        manifests = {"onsale-cluster": ["onsale-map"], "onsale-map": ["onsale-proto"]}
+        self.assertEqual(check({}, manifests, "cluster"), "onsale-cluster must not depend on onsale-proto")
+        manifests = {"onsale-core": ["onsale-domain"]}
+        self.assertEqual(check({}, manifests, "actors"), "onsale-core must not depend on onsale-domain")
+
+    def test_ctl_reaches_the_cluster_only_through_others(self):
+        self.assertIn("must not depend directly", check({}, {"onsale-ctl": ["onsale-cluster"]}))
+        self.assertEqual(check({}, {"onsale-ctl": ["onsale-tls"], "onsale-tls": ["onsale-cluster"]}), "")
 
     def test_log_level_needs_a_name(self):
         for code in ("self.level >= 3", "map.log_level()\n    < 2", "self.must_have_reached(3)"):

@@ -20,7 +20,7 @@ from processes import LOOPBACK, RunError, when_ready
 
 from cluster import Node, cluster
 
-# `onsale_domain::organiser::mailings::WINDOW`.
+# `onsale_domain::customers::mailings::WINDOW`.
 REPEATS_MAX = 64
 DELAY_S_MAX = 5
 GROWTH_MIB_MAX = 150

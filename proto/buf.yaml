@@ -3,6 +3,8 @@ modules:
   - path: .
     includes:
       - onsale
+  - path: log
+  - path: account
 lint:
   use:
     - STANDARD

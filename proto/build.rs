@@ -23,115 +23,23 @@ fn main() -> Result<(), Box<dyn std::error::Error>> {
         "onsale/channel/v1/session.proto",
         "onsale/channel/v1/tickets.proto",
         "onsale/channel/v1/webhooks.proto",
-        "onsale/cluster/v1/account.proto",
-        "onsale/cluster/v1/actor.proto",
-        "onsale/cluster/v1/move.proto",
-        "onsale/cluster/v1/notice.proto",
-        "onsale/cluster/v1/peer.proto",
-        "onsale/cluster/v1/upload.proto",
-        "onsale/cluster/v1/vault.proto",
-        "onsale/log/v1/audit.proto",
-        "onsale/log/v1/backup.proto",
-        "onsale/log/v1/entry.proto",
-        "onsale/log/v1/map.proto",
-        "onsale/log/v1/prices.proto",
-        "onsale/log/v1/comparison.proto",
-        "onsale/log/v1/recovery.proto",
-        "onsale/log/v1/snapshot.proto",
     ];
     println!("cargo:rerun-if-changed=onsale");
     let descriptors = protox::compile(files, ["."])?;
     let out = PathBuf::from(std::env::var("OUT_DIR")?);
     std::fs::write(out.join("descriptors.bin"), prost::Message::encode_to_vec(&descriptors))?;
     std::fs::write(out.join("methods.rs"), partner_methods(&descriptors))?;
-    let hashable = HASHABLE.iter().fold(tonic_prost_build::configure(), |builder, name| {
-        builder.message_attribute(format!("onsale.channel.v1.{name}"), "#[derive(Eq, Hash)]")
-    });
-    let hashable = HASHABLE_IN_LOG.iter().fold(hashable, |builder, name| {
-        builder.message_attribute(format!("onsale.log.v1.{name}"), "#[derive(Eq, Hash)]")
-    });
-    hashable
-        .message_attribute("onsale.log.v1.PutRehearsal", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.Recovery", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.ProviderComparison", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.OwnerEmail", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.OwnerEmails", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.PartnerWebhook", "#[derive(Eq)]")
-        .message_attribute("onsale.log.v1.WebhookProgress", "#[derive(Eq)]")
+    tonic_prost_build::configure()
         .bytes(".")
         // An enum, such as a session's call, is as large as its largest variant, so box the large fields.
         .boxed(".onsale.channel.v1.JoinRequest.contact")
         .boxed(".onsale.channel.v1.StartPaymentRequest.contact")
         .boxed(".onsale.channel.v1.Payment.transfer")
-        .boxed(".onsale.log.v1.Access.pairing")
-        .boxed(".onsale.log.v1.Access.second_factor")
-        .boxed(".onsale.log.v1.PartnerWebhook.progress")
-        .boxed(".onsale.log.v1.SwitchSite.recovery")
-        .boxed(".onsale.log.v1.ReplaceKey.before")
-        .boxed(".onsale.log.v1.ReplaceKey.after")
         .codec_path("crate::codec::Codec")
         .extern_path(".onsale.channel.v1.GetSeatMapResponse", "crate::seat_map::GetSeatMapResponse")
         .compile_fds(descriptors)?;
     Ok(())
 }
-
-/// Prost derives `Eq` and `Hash` only for a message that contains no list of messages. These were released with both
-/// traits, or are part of one that was, and have since gained such a list.
-const HASHABLE: &[&str] = &[
-    "AskReminderRequest",
-    "Contact",
-    "DescribeOrderRequest",
-    "Gift",
-    "GiveTicketRequest",
-    "JoinWaitlistRequest",
-    "TicketActions",
-];
-
-const HASHABLE_IN_LOG: &[&str] = &["DescribeSale", "ReserveSale", "SaleDetails", "PlacedSale", "ScheduleSale"];
-
-/// The length of `PARTNER_METHODS` is part of its released type, so these rpcs are only in `ALL_PARTNER_METHODS`.
-const ADDED_AFTER_0_3: &[&str] = &[
-    "AcceptGift",
-    "AnnounceShop",
-    "AttachReferral",
-    "ChangeWaitlistPlace",
-    "CheckMember",
-    "ConfirmConsent",
-    "CorrectContact",
-    "CreateWebhook",
-    "DeleteWebhook",
-    "DisownOrder",
-    "ExchangeDate",
-    "FindOrders",
-    "GetBasket",
-    "GetContact",
-    "GetInvoices",
-    "GetRenewal",
-    "GetStatement",
-    "GetWaitlistPlace",
-    "GiveBackGift",
-    "HoldAddOns",
-    "JoinBatch",
-    "ListConsents",
-    "ListRevokedTokens",
-    "ListWebhooks",
-    "Multiplex",
-    "OfferGift",
-    "ProbeSales",
-    "QuoteDateExchange",
-    "ReadFeed",
-    "RecallGift",
-    "RedeliverWebhook",
-    "ReportVisits",
-    "RevokeToken",
-    "RotateWebhookSecret",
-    "SetAnswers",
-    "StartBasketPayment",
-    "TestWebhook",
-    "UpdateWebhook",
-    "WatchFeed",
-    "WithdrawConsent",
-];
 
 /// Generates the table of partner rpcs: an array of `Method`, and an index constant and `Rpc` impl for each.
 fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
@@ -142,11 +50,9 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
         let methods = service.method.iter();
         methods.map(|method| (service.name(), method))
     });
-    let (added, released): (Vec<_>, Vec<_>) = methods.partition(|(_, method)| ADDED_AFTER_0_3.contains(&method.name()));
-    let released_count = released.len();
     let (mut rows, mut constants, mut count) = (String::new(), String::new(), 0);
     let mut requests = String::new();
-    for (service, method) in released.into_iter().chain(added) {
+    for (service, method) in methods {
         let (name, is_stream) = (method.name(), method.server_streaming());
         let path = format!("/onsale.channel.v1.{service}/{name}");
         let label = snake_case(name);
@@ -164,11 +70,8 @@ fn partner_methods(descriptors: &prost_types::FileDescriptorSet) -> String {
     }
     format!(
         "/// All rpcs that partners may call.
-        #[doc(hidden)]
-        pub const ALL_PARTNER_METHODS: [Method; {count}] = [{rows}];
-        /// The partner rpcs of release 0.3.
-        pub const PARTNER_METHODS: [Method; {released_count}] = *ALL_PARTNER_METHODS.first_chunk().unwrap();
-        /// Indices in `PARTNER_METHODS`. Those of later rpcs lie beyond its end.
+        pub const PARTNER_METHODS: [Method; {count}] = [{rows}];
+        /// Indices in `PARTNER_METHODS`.
         pub mod partner_method {{ {constants} }}
         {requests}"
     )

@@ -15,10 +15,10 @@ use onsale_actors::codec::answer::{DecidedAt, put_done};
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{Records, decode};
 use onsale_actors::faults::Faults;
+use onsale_core::ids::{IdempotencyKey, Revision};
+use onsale_core::outcome::{Done, SeatRun, SeatRuns};
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::ids::{IdempotencyKey, Revision};
-use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
-use onsale_domain::rules::SaleRules;
 use solo::{TestNode, confirm, hold_one, put_record};
 
 fn formats(criterion: &mut Criterion) {

@@ -1,6 +1,6 @@
 //! The admission actor, which runs on a sale's leader and admits visitors from the waiting room.
 //!
-//! Four times a second it samples the sale, asks `onsale_domain::waiting_room::pace` how many visitors to admit, applies the
+//! Four times a second it samples the sale, asks `onsale_core::waiting_room::pace` how many visitors to admit, applies the
 //! operator's rate limit and proposes `ReleaseVisitors`. It has no durable state: after a failover, its successor
 //! resumes at the rate recorded in the room, without a burst. It proposes nothing while the node's [`HaltSwitch`] is set.
 
@@ -14,9 +14,9 @@ use std::time::Duration;
 use governor::middleware::NoOpMiddleware;
 use governor::state::{InMemoryState, NotKeyed};
 use governor::{Quota, RateLimiter};
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::waiting_room::pace::{AdmissionPacer, LoadSample};
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::waiting_room::pace::{AdmissionPacer, LoadSample};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorStatus, SpawnErr};
 use tokio::time::{Instant, interval};
 

@@ -6,8 +6,8 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
 
 use onsale_cluster::changed_ids::ChangedIds;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
 
 pub trait Archive: std::fmt::Debug + Send + Sync {
     /// Stores the bytes until the returned value is dropped. Blocks.

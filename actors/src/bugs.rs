@@ -1,7 +1,7 @@
 //! Deliberate bugs in the sale actors, which prove that the simulation would detect them. As in `onsale_cluster::bugs`, they
 //! are compiled only with the `bugs` feature.
 
-onsale_cluster::deliberate_bugs! {
+onsale_bugs::deliberate_bugs! {
     /// Each replica expires holds by its own node's clock.
     ExpiryByOwnClock => "holds expire by each replica's own clock",
     /// A node trusts its own wall clock and ignores those of its peers.

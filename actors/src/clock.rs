@@ -263,10 +263,10 @@ mod tests {
     /// Assumes that a majority of wall clocks jump. One wrong clock of three would not even move the median.
     #[test]
     fn clock_jumps_neither_open_the_room_nor_expire_passes_early() {
-        use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-        use onsale_domain::waiting_room::pace::AdmissionLimits;
-        use onsale_domain::waiting_room::shuffle::Seed;
-        use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
+        use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
+        use onsale_core::waiting_room::pace::AdmissionLimits;
+        use onsale_core::waiting_room::shuffle::Seed;
+        use onsale_core::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
         const NOW_MS: u64 = 1_000_000_000;
         let leap_ms = 7_200_000;

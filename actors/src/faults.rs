@@ -1,7 +1,7 @@
 //! Fault injection for tests: makes a sale panic on a chosen command, to exercise the real code that freezes a sale
 //! after a panic. No configuration can enable it.
 
-use onsale_domain::ids::IdempotencyKey;
+use onsale_core::ids::IdempotencyKey;
 
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Faults {

@@ -4,8 +4,8 @@
 use std::collections::{BTreeSet, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::ids::SaleId;
+use onsale_core::change::{Change, Fact};
+use onsale_core::ids::SaleId;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 #[derive(Clone, Debug)]
@@ -126,7 +126,7 @@ impl FeedSender {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::ids::{BuyerId, HoldId, PartnerId, Revision};
+    use onsale_core::ids::{BuyerId, HoldId, PartnerId, Revision};
 
     use super::*;
 

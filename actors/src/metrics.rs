@@ -4,9 +4,9 @@ use std::array;
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use onsale_domain::change::{Change, Fact, SeatState};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
+use onsale_core::change::{Change, Fact, SeatState};
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
 use onsale_proto::channel::v1::RejectionReason;
 use prometheus::{Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, Opts, Registry};
 
@@ -336,8 +336,8 @@ impl ChangeCount {
 mod tests {
     use std::collections::BTreeSet;
 
-    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision};
-    use onsale_domain::outcome::SeatRun;
+    use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision};
+    use onsale_core::outcome::SeatRun;
 
     use super::*;
 

@@ -24,19 +24,19 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use onsale_cluster::map::Map;
 use onsale_cluster::node::MapFailure;
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
-use onsale_domain::{Sale, SaleImage};
-use onsale_proto::cluster::v1::TakeStepResponse;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::{ExtendTrail, MoveStep};
+use onsale_core::ids::SaleId;
+use onsale_domain::Sale;
+use onsale_domain::sale::SaleImage;
+use onsale_log::peer::v1::TakeStepResponse;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::{ExtendTrail, MoveStep};
+use onsale_map::{GroupId, Map};
+pub use relist::RelistFailure;
 use tokio::time::{sleep, timeout};
 
 use crate::Sales;
-pub use relist::RelistFailure;
 
 /// Access to the cluster map and to the leader of any group.
 #[async_trait]

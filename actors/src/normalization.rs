@@ -5,11 +5,12 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{Deal, TEXT_MAX};
+use onsale_core::ids::PartnerId;
+use onsale_core::orders::{Deal, PriceList};
+use onsale_core::price::{Audience, List, PurchaseOptions, ShortString};
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, CommandKind, Request, Service};
-use onsale_domain::ids::PartnerId;
-use onsale_domain::price::{Audience, List, PurchaseOptions, ShortString};
-use onsale_domain::{PriceList, Sale};
+use onsale_domain::sale::after_sale::TEXT_MAX;
 use onsale_units::text::{self, Names};
 use xxhash_rust::xxh3::xxh3_64;
 

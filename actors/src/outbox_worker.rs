@@ -10,8 +10,8 @@ use std::sync::{Arc, MutexGuard, OnceLock, PoisonError};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use onsale_domain::after_sale::OutboxCursor;
 use onsale_domain::command::{Command, Service};
+use onsale_domain::orders::outbox::OutboxCursor;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 

@@ -18,12 +18,13 @@ use async_trait::async_trait;
 use futures::future::join_all;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::price::ShortString;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::ledger::holders::Holding;
-use onsale_domain::price::ShortString;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{Money, Sale};
+use onsale_domain::money::ledger::holders::Holding;
+use onsale_domain::orders::PaymentTask;
 use tokio::time::{Instant, sleep_until};
 
 use self::schedule::{LaneName, Schedule};

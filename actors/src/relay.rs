@@ -10,11 +10,11 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
+use onsale_domain::packages::seasons::StepReply;
 use onsale_domain::protocol::Batch;
-use onsale_domain::season::StepReply;
 use tokio::task::JoinHandle;
 use tokio::time::sleep;
 

@@ -13,18 +13,22 @@ pub mod sweep;
 use std::collections::BTreeMap;
 use std::sync::{Arc, PoisonError, RwLock, Weak};
 
+pub(crate) use arrival::encode_head;
 use bytes::Bytes;
+pub use machine::GroupSales;
+pub(crate) use machine::copies::CopyState;
 use onsale_cluster::components::WorkerSpawner;
 use onsale_cluster::group::{Group, ProposalOutcome, ProposeReply};
-use onsale_cluster::level::Level;
 use onsale_cluster::machine::{Machine, Machines};
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::Venue;
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::SaleId;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::Venue;
+use onsale_log::v1 as log;
+use onsale_map::GroupId;
+use onsale_map::level::Level;
 use prost::Message as _;
 use ractor::{ActorCell, SpawnErr};
+pub use snapshot::encode_sale;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::Instant;
 
@@ -39,10 +43,6 @@ use crate::metrics::SaleMetrics;
 use crate::payment_worker::Providers;
 use crate::peak_load::{PeakLoad, PeakLoadDetector};
 use crate::sale::SaleHandle;
-pub(crate) use arrival::encode_head;
-pub use machine::GroupSales;
-pub(crate) use machine::copies::CopyState;
-pub use snapshot::encode_sale;
 
 /// How often the sales' timers are checked.
 const TICK: std::time::Duration = std::time::Duration::from_millis(25);
@@ -290,7 +290,7 @@ impl Sales {
         group: GroupId,
         sale: SaleId,
         step: log::MoveStep,
-    ) -> Option<onsale_proto::cluster::v1::TakeStepResponse> {
+    ) -> Option<onsale_log::peer::v1::TakeStepResponse> {
         self.machine(group)?.propose_move_step(sale, step).await
     }
 
@@ -402,7 +402,7 @@ impl Sales {
         group: GroupId,
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<onsale_domain::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
+    ) -> Result<Vec<(SaleId, Arc<onsale_domain::sale::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
         let machine = self.machine(group);
         let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
         machine.audit_logs(scope, wanted).await

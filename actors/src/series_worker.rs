@@ -4,9 +4,9 @@ use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
+use onsale_core::ids::SaleId;
+use onsale_domain::administration::series::inbox::SeriesUpdate;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::series_inbox::SeriesUpdate;
 use tokio::time::sleep;
 
 use crate::leader_task::LeaderTask;

@@ -13,13 +13,17 @@ mod slow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_actors::codec::snapshot::chapters;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, PaymentNote, PaymentReference, PlaceHold, Request, Service,
-};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::ShortString;
-use onsale_domain::{ChargeDisposition, Feature, Money, Payment, Sale, Stage, invariants};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::orders::{ChargeDisposition, Money, Payment, Stage};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::payments::PaymentNote;
+use onsale_domain::sale::invariants;
 use rand::{RngExt as _, SeedableRng as _};
 
 use self::provider::ChargeKey;

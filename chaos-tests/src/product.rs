@@ -24,8 +24,8 @@ pub(crate) mod oracle;
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
 
 /// The state of the events and their organiser.
 pub(crate) type Actors = BTreeMap<SaleId, Sale>;

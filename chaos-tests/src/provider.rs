@@ -7,7 +7,7 @@ pub(crate) mod ledger;
 
 use std::collections::BTreeSet;
 
-use onsale_domain::{Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
+use onsale_core::orders::{Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
 use onsale_payments::sandbox::{self, DisputeState, Refund, RefundState};
 
 #[derive(Clone, Debug, Default)]

@@ -49,9 +49,11 @@ fn every_request_type_has_a_fuzz_target() {
         "ReinstatedSeats",
         "ReinstatedPrice",
         "LostOperation",
+        "ChangeTerm",
+        "SubjectOrder",
     ];
     let partner = requests("proto/onsale/channel/v1");
-    let peer = requests("proto/onsale/cluster/v1");
+    let peer = requests("proto/log/onsale/cluster/v1");
     for (names, fuzzed, except) in [
         (partner, partner_requests::MESSAGES, &[][..]),
         (peer, peer_frames::MESSAGES, &[]),

@@ -9,16 +9,15 @@
 use std::num::NonZeroUsize;
 
 use onsale_chaos_tests::layer1::entry::{Action, Call, HoldRequest, LogEntry};
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::command::HoldLine;
-use onsale_domain::ids::{OrderId, SeatRef};
-use onsale_domain::invariants;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use stateright::DiscoveryClassification;
-use stateright::{Checker, Model, Property};
+use onsale_domain::sale::invariants;
+use stateright::{Checker, DiscoveryClassification, Model, Property};
 
 const TTL: u8 = 2;
 const TICK_MAX: u8 = 3;
@@ -97,7 +96,7 @@ enum Step {
 }
 
 struct SaleModel {
-    bug: Option<onsale_domain::bugs::Bug>,
+    bug: Option<onsale_core::bugs::Bug>,
 }
 
 impl SaleModel {
@@ -107,7 +106,7 @@ impl SaleModel {
 
     /// Returns the sale's state after these entries, and the answer to the last one.
     fn replay(&self, entries: impl Iterator<Item = Entry>) -> (View, Answer) {
-        onsale_domain::bugs::plant(self.bug);
+        onsale_core::bugs::plant(self.bug);
         let venue = Venue {
             sections: vec![SectionPlan::Seated {
                 focal_x: 0,
@@ -116,7 +115,8 @@ impl SaleModel {
             }],
         };
         let rules = SaleRules { hold_ttl_ms: u32::from(TTL), ..SaleRules::default() };
-        let mut sale = Sale::new(&venue, rules, 1, onsale_domain::Feature::HIGHEST_LEVEL).expect("a valid venue");
+        let mut sale =
+            Sale::new(&venue, rules, 1, onsale_core::features::Feature::HIGHEST_LEVEL).expect("a valid venue");
         apply(&mut sale, 0, 0, Action::Open);
         let mut answer = Answer::Rejected;
         for entry in entries {
@@ -372,7 +372,7 @@ fn every_interleaving_is_safe() {
 /// Shows that the model is large enough to expose real bugs.
 #[test]
 fn model_detects_deliberate_bugs() {
-    use onsale_domain::bugs::Bug;
+    use onsale_core::bugs::Bug;
 
     for bug in [Bug::KeyForgotten, Bug::StampIsTime, Bug::OnlySweepsExpire, Bug::DeadlineOffByOne] {
         let model = SaleModel { bug: Some(bug) };

@@ -9,11 +9,14 @@ use std::collections::BTreeSet;
 
 use onsale_backup::reapply::{Choices, Recording, Report};
 use onsale_chaos_tests::after_sale::branch;
+use onsale_core::features::Feature;
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::order::OrderState;
+use onsale_core::orders::OrderCursor;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::order::OrderState;
-use onsale_domain::sale::partner_feed::{OrderUpdate, Update};
-use onsale_domain::{Feature, OrderCursor, Sale, invariants};
+use onsale_domain::orders::partner_feed::{OrderUpdate, Update};
+use onsale_domain::sale::invariants;
 
 const SEEDS: u64 = 150;
 

@@ -5,10 +5,11 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use bytes::Bytes;
-use onsale_proto::log::v1::Byline;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{AuditRecord, Byline};
+use onsale_map::level;
+use onsale_map::level::Level;
 use prost::Message as _;
-
-use crate::level::{self, Level};
 
 /// The first log level at which entries may name their author.
 pub const LEVEL: Level = level::AUDIT_LOG;
@@ -80,4 +81,27 @@ pub fn audit_record(cluster_level: Level) -> Option<Bytes> {
     let author = author.filter(|_| cluster_level >= LEVEL)?;
     author.set_recorded();
     Some(author.record.clone())
+}
+
+/// Drafts the audit record for a change of the map, under the conditions of [`audit_record`].
+pub(crate) fn draft(change: &Change, cluster_level: Level) -> Option<AuditRecord> {
+    onsale_map::draft_audit_record(change, || audit_record(cluster_level))
+}
+
+#[cfg(test)]
+mod tests {
+    use onsale_log::v1::RevokeKey;
+
+    use super::*;
+
+    #[tokio::test]
+    async fn change_has_no_audit_record_at_the_first_level() {
+        let author = Author::new(&Byline::default());
+        let revoke = Change::RevokeKey(RevokeKey::default());
+        assert_eq!(draft(&revoke, LEVEL), None, "there is no author");
+        let drafts = async { [level::FIRST, LEVEL].map(|level| draft(&revoke, level)) };
+        let [early, later] = scope(Some(author), drafts).await;
+        assert_eq!(early, None);
+        assert_eq!(later.unwrap().change, "revoke_key");
+    }
 }

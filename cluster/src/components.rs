@@ -9,11 +9,10 @@ use std::task::{Context, Poll};
 use async_trait::async_trait;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
+use onsale_map::NodeId;
 use tokio::io::{AsyncRead, AsyncWrite, ReadBuf};
 
 use crate::disk::Disk;
-use crate::types::NodeId;
-
 pub use crate::production::production;
 
 /// A bidirectional byte stream.

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::types::NodeId;
+use onsale_map::NodeId;
 
 /// A node's ID and addresses (each `host:port`), as configured before the cluster exists.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,16 +5,15 @@
 //! The text file `identity` in the log directory holds both IDs, and the snapshot directory repeats the incarnation ID.
 //! A node checks them before it answers any request, and refuses to start if either directory is missing.
 
-use std::fmt;
-use std::io;
+use std::{fmt, io};
 
+use onsale_map::NodeId;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use crate::bugs::{Bug, planted};
 use crate::components::Components;
 use crate::disk::Disk;
 use crate::log;
-use crate::types::NodeId;
 
 const IDENTITY_FILE: &str = "identity";
 const INCARNATION_FILE: &str = "life";

@@ -4,8 +4,7 @@
 
 use async_trait::async_trait;
 use bytes::Bytes;
-
-use crate::types::{GroupId, NodeId, Term};
+use onsale_map::{GroupId, NodeId, Term};
 
 /// The outcome of a proposal. Its result is not reported here, but follows from applying the entry.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -1,11 +1,11 @@
 //! Entry points for fuzzing the decoders of peer messages and snapshot files. Each function decodes its input with the
 //! same code as a running node and encodes it again, so that the fuzzer can compare the two.
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::GroupId;
 use prost::Message as _;
 
 use crate::snapshot::format;
-use crate::types::GroupId;
 use crate::wire::{self, Malformed};
 
 /// A decoding error.

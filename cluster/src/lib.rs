@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   node  the `Cluster` handle: startup, monitoring, reconciliation, shutdown
-//!    ├── map        the root group's state (pure)      ── placement  assigns replicas to nodes (pure)
+//!    ├── root       replicates the map of `onsale-map`  ── placement  assigns replicas to nodes (pure)
 //!    ├── uploads    the files of the pictures that the map lists
 //!    ├── replica    one group's replica: openraft, batching, read barriers, leadership
 //!    │     ├── network   streams between peers, snapshot transfer
@@ -28,10 +28,8 @@ mod data_dir;
 pub mod disk;
 pub mod group;
 pub mod intake;
-pub mod level;
 pub mod log;
 pub mod machine;
-pub mod map;
 mod metrics;
 pub mod migration;
 mod network;
@@ -42,7 +40,9 @@ pub mod production;
 mod replica;
 mod responder;
 pub mod restore;
+mod root;
 pub mod seeded;
+mod shared_level;
 mod snapshot;
 pub mod socket;
 pub mod types;

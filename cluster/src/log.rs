@@ -13,18 +13,19 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
-use tokio::sync::mpsc;
-
-use crate::bugs::{Bug, planted};
-use crate::components::{Halt, WorkerSpawner};
-use crate::disk::Disk;
-use crate::types::{Entry, GroupId, LogId, Vote};
 use files::FileManager;
+use onsale_map::GroupId;
 use read::Reader;
 use recover::{Recovered, recover};
 use request::{Read, Request};
 use state::{Shared, State};
+use tokio::sync::mpsc;
 use writer::Writer;
+
+use crate::bugs::{Bug, planted};
+use crate::components::{Halt, WorkerSpawner};
+use crate::disk::Disk;
+use crate::types::{Entry, LogId, Vote};
 
 mod batch;
 mod codec;

@@ -8,9 +8,8 @@ use bytes::Bytes;
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
 use futures::stream::BoxStream;
-use onsale_proto::cluster::v1::Inventory;
-
-use crate::types::{GroupId, Term};
+use onsale_log::peer::v1::Inventory;
+use onsale_map::{GroupId, Term};
 
 /// A committed entry. A replica receives each entry exactly once per process, in log order.
 #[derive(Clone, Debug)]

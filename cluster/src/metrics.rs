@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use onsale_map::{GroupId, Term};
 use prometheus::core::Collector;
 use prometheus::{
     Gauge, GaugeVec, Histogram, HistogramOpts, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry,
 };
 
 use crate::permit::SalesStop;
-use crate::types::{GroupId, Term};
 
 const GROUP: &[&str] = &["group"];
 

@@ -5,15 +5,15 @@
 
 use std::io;
 
-use onsale_proto::log::v1::MapEntry;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::MapEntry;
+use onsale_log::v1::map_change::Change;
+use onsale_map::level::Level;
+use onsale_map::{ROOT_GROUP, level};
 use prost::Message as _;
 
 use crate::components::Components;
-use crate::level::{self, Level};
 use crate::log::{self, OpenError};
 use crate::snapshot;
-use crate::types::ROOT_GROUP;
 
 /// A file in the snapshot directory that a start of this version keeps. Every earlier release deletes it as a temporary
 /// file, so its absence shows that such a release may have run.

@@ -27,11 +27,14 @@ pub(crate) mod server;
 use std::marker::PhantomData;
 use std::sync::Arc;
 
+use connection::LaneError;
 use futures::future::BoxFuture;
 use futures::stream::{BoxStream, Stream, StreamExt};
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::lane_request::Request;
-use onsale_proto::cluster::v1::lane_response::Response;
+use heartbeat_acks::HeartbeatAcks;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::lane_request::Request;
+use onsale_log::peer::v1::lane_response::Response;
+use onsale_map::{GroupId, NodeId, ROOT_GROUP};
 use openraft::AsyncRuntime;
 use openraft::errors::{NetworkError, RPCError, ReplicationClosed, StreamingError, Unreachable};
 use openraft::network::{Backoff, RPCOption, RaftNetworkFactory, RaftNetworkV2};
@@ -39,18 +42,15 @@ use openraft::raft::{
     AppendEntriesRequest, AppendError, AppendResult as RaftAppendResult, SnapshotResponse, TransferLeaderRequest,
     VoteRequest, VoteResponse,
 };
+use pace::{Acknowledged, Paced, SpareFollower};
+use peers::{PeerLink, Peers};
+use rivals::Rivals;
 
 use crate::data_dir::Identity;
 use crate::metrics::GroupMetrics;
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, LogId, NodeId, Peer, ROOT_GROUP, Types, Vote};
+use crate::types::{LogId, Peer, Types, Vote};
 use crate::wire::{self, Append, AppendRefused, AppendResult, Ballot};
-
-use connection::LaneError;
-use heartbeat_acks::HeartbeatAcks;
-use pace::{Acknowledged, Paced, SpareFollower};
-use peers::{PeerLink, Peers};
-use rivals::Rivals;
 
 type Snapshot = openraft::Snapshot<crate::types::CommittedLeaderId, crate::types::Membership, SnapshotFile>;
 

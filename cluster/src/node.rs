@@ -40,7 +40,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 
+pub use admin::{AdminFailure, MapFailure};
+use cross_check::CrossCheck;
+pub use cross_check::DigestStatus;
+pub use erasures::ScrubReport;
 use futures::future::BoxFuture;
+pub use handshake::Exclusion;
+pub use history::LogPiece;
+pub use level::{Levels, RaiseFailure};
+pub use migration::MigrationObstacle;
+use onsale_map::{GroupId, Map, NodeId, ROOT_GROUP};
+pub use start::{StartCluster, StartFailure};
+pub use takeover::{BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
@@ -49,29 +60,15 @@ use crate::config::Config;
 use crate::data_dir::{DataDir, Identity};
 use crate::group::Group;
 use crate::log::Log;
-use crate::map::Map;
-use crate::map::change::MapChanger;
-use crate::map::machine::SharedMap;
+pub use crate::machine::Machines;
 use crate::network::fence::Fence;
 use crate::network::guard::{Callers, Misaddressed};
 use crate::network::peers::{PeerChannel, PeerLink, Peers};
 use crate::replica::registry::Replicas;
 use crate::replica::{GroupStatus, Replica, ReplicaStartFailure};
+use crate::root::change::MapChanger;
+use crate::root::machine::SharedMap;
 use crate::snapshot::SnapshotStore;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
-use cross_check::CrossCheck;
-
-pub use admin::{AdminFailure, MapFailure};
-pub use cross_check::DigestStatus;
-pub use erasures::{Indexes, ScrubReport};
-pub use handshake::Exclusion;
-pub use history::LogPiece;
-pub use level::{Levels, RaiseFailure};
-pub use migration::MigrationObstacle;
-pub use start::{StartCluster, StartFailure};
-pub use takeover::{AcceptedLoss, BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered};
-
-pub use crate::machine::Machines;
 
 /// A cheaply cloneable handle to the node, which runs until `shutdown`.
 #[derive(Clone)]
@@ -99,8 +96,8 @@ pub(crate) struct Node {
     gossip: gossip::Gossip,
     migration: migration::Progress,
     /// This node's use of the cluster-wide rate limits, which gossip shares with its peers.
-    usage: Mutex<Vec<onsale_proto::cluster::v1::Usage>>,
-    problems: Mutex<Option<onsale_proto::cluster::v1::ProblemReport>>,
+    usage: Mutex<Vec<onsale_log::peer::v1::Usage>>,
+    problems: Mutex<Option<onsale_log::peer::v1::ProblemReport>>,
     digest_check: Arc<CrossCheck>,
     pub(crate) erasures: erasures::Erasures,
     misaddressed: Arc<Misaddressed>,
@@ -142,7 +139,7 @@ impl Cluster {
     }
 
     /// Returns a cheap copy of this node's replica of the root audit log.
-    pub fn audit_log(&self) -> crate::map::RootAuditLog {
+    pub fn audit_log(&self) -> onsale_map::RootAuditLog {
         self.inner.shared_map.audit_log().clone()
     }
 

@@ -10,10 +10,8 @@ mod zones;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::map::{Map, NodeState};
-use crate::types::{GroupId, NodeId};
-
 pub(crate) use members::{MemberStep, Members, lacks_founders, sale_members, step as member_step, tolerated_failures};
+use onsale_map::{GroupId, Map, NodeId, NodeState};
 pub(crate) use repair::check_repair;
 pub(crate) use replicas::place_on;
 pub(crate) use zones::{critical_zones, spread_root_members};

@@ -22,18 +22,18 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use async_trait::async_trait;
+use digests::Digests;
+use freshness::Freshness;
 use futures::stream::BoxStream;
+use onsale_map::{GroupId, NodeId};
+pub(crate) use raft_replica::{ReplicaContext, start};
+pub use status::{GroupStatus, ReplicaState};
 
 use crate::group::Group;
 use crate::machine::Machine;
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, LogId, Membership, NodeId, Peer, SnapshotMeta, Vote};
+use crate::types::{LogId, Membership, Peer, SnapshotMeta, Vote};
 use crate::wire::{Append, AppendResult, Ballot, BallotResult};
-
-use digests::Digests;
-use freshness::Freshness;
-pub(crate) use raft_replica::{ReplicaContext, start};
-pub use status::{GroupStatus, ReplicaState};
 
 /// The reason why a replica cannot start.
 #[derive(Debug, thiserror::Error)]

@@ -8,22 +8,19 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use onsale_map::{GroupId, Map, NodeEntry, Placement, ROOT_GROUP, RootAuditLog};
 use openraft::storage::RaftLogStorage as _;
 
 use crate::components::Components;
 use crate::data_dir::Inspection;
-use crate::level::SharedLevel;
 use crate::log::{self, Log, LogMetrics};
 use crate::machine::{Machine, in_one_piece};
-use crate::map::machine::{RootMachine, SharedMap};
-use crate::map::{Map, NodeEntry, Placement, RootAuditLog};
 use crate::network::fence::Fence;
+use crate::root::machine::{RootMachine, SharedMap};
+use crate::shared_level::SharedLevel;
 use crate::snapshot::SnapshotStore;
-use crate::types::{
-    CommittedLeaderId, GroupId, LogId, Membership, Peer, ROOT_GROUP, SnapshotMeta, StoredMembership, Vote,
-};
-
 pub use crate::snapshot::format::unpack as stream_snapshot;
+use crate::types::{CommittedLeaderId, LogId, Membership, Peer, SnapshotMeta, StoredMembership, Vote};
 
 /// The file that distinguishes a restored data directory from one that has founded a cluster.
 pub(crate) const RESTORED_FILE: MetadataFile = MetadataFile::Restored;

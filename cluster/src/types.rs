@@ -5,19 +5,8 @@ use std::fmt;
 use std::marker::PhantomData;
 
 use bytes::Bytes;
+use onsale_map::{NodeId, Term};
 use openraft::AsyncRuntime;
-
-/// A node's configured ID. A [`Peer`] also identifies its data directory.
-pub type NodeId = u64;
-
-/// A Raft group. 0 is the root group.
-pub type GroupId = u32;
-
-/// A Raft term.
-pub type Term = u64;
-
-/// The group that replicates the cluster map.
-pub const ROOT_GROUP: GroupId = 0;
 
 /// A member's details, as stored in a Raft membership.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

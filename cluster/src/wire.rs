@@ -3,7 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
 
 use crate::types::{
     CommittedLeaderId, Entry, EntryPayload, LeaderId, LogId, Membership, Payload, Peer, StoredMembership, Vote,

@@ -4,11 +4,7 @@
 use std::collections::BTreeSet;
 
 use async_trait::async_trait;
-
-use crate::types::NodeId;
-
-/// Data directories, each as its node and its incarnation ID.
-pub type DataDirs = BTreeSet<(NodeId, u64)>;
+use onsale_map::{DataDirs, NodeId};
 
 /// The content of a fence: which data directories continue the cluster's history, and which must never sell again.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

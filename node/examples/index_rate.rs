@@ -12,8 +12,8 @@ use std::time::Instant;
 use async_trait::async_trait;
 use onsale_actors::feed::{FeedItem, Reservation};
 use onsale_actors::sale::Bookings;
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision, SaleId};
+use onsale_core::change::{Change, Fact};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, Revision, SaleId};
 use onsale_index::{Config, Index, IndexMetrics, Query, SledOpener, Source};
 use tokio::sync::mpsc;
 

@@ -27,7 +27,7 @@ fn assert_generated(path: &str, text: &str) {
 #[test]
 fn grpc_reference_names_every_method() {
     let text = page("docs/reference/grpc.md");
-    for method in onsale_proto::ALL_PARTNER_METHODS {
+    for method in onsale_proto::PARTNER_METHODS {
         let (_, name) = method.path.rsplit_once('/').unwrap();
         assert!(text.contains(&format!("`{name}`")), "{name} is missing");
     }

@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use onsale_cluster::components::{Incoming, Io, Net, WallClock as _};
-use onsale_cluster::types::ROOT_GROUP;
+use onsale_map::ROOT_GROUP;
 use onsale_proto::channel::v1::GetSeatsRequest;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_server::config::Config;

@@ -15,7 +15,6 @@ use std::sync::Arc;
 use std::time::{Duration, Instant};
 
 use onsale_api::requests::{EnableQueue, QueueLane};
-use onsale_audit::waiting_room::Evidence;
 use onsale_cluster::components::Net;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;
@@ -138,7 +137,7 @@ fn waiting_room_survives_leader_failures() {
     });
 
     let file = api.evidence(event).expect("the evidence is published");
-    let verdict = Evidence::verify(&file, None).expect("the evidence verifies");
+    let verdict = onsale_audit::waiting_room::verify(&file, None).expect("the evidence verifies");
     let in_lobby = CROWD + MEMBERS + floods::FLOOD + session::JOINED + flood_joins;
     assert_eq!(verdict.lobby as usize, in_lobby);
     assert!(verdict.released > 0, "nobody was admitted");

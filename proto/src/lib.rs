@@ -1,9 +1,6 @@
-//! Wire and durable formats: generated code only, no behaviour.
+//! The messages and services of Onsale's partner API: generated code only.
 //!
 //! One message is written by hand: [`seat_map`] keeps its largest field as bytes. `codec` sizes the services' buffers.
-//!
-//! Each package has its own compatibility promise: [`channel`] stays stable for partners for years, [`cluster`] works
-//! between nodes one version apart, and [`log`] stays readable indefinitely.
 
 mod codec;
 #[doc(hidden)]
@@ -19,23 +16,7 @@ pub mod channel {
     }
 }
 
-/// The protocol between nodes.
-pub mod cluster {
-    pub mod v1 {
-        #![allow(clippy::all, missing_docs)] // generated
-        tonic::include_proto!("onsale.cluster.v1");
-    }
-}
-
-/// The durable log and its snapshots.
-pub mod log {
-    pub mod v1 {
-        #![allow(clippy::all, missing_docs)] // generated
-        tonic::include_proto!("onsale.log.v1");
-    }
-}
-
-/// Descriptors of all packages, for the reflection service.
+/// The descriptors of the partner API, for the reflection service.
 pub const DESCRIPTORS: &[u8] = include_bytes!(concat!(env!("OUT_DIR"), "/descriptors.bin"));
 
 /// An rpc that partners may call.
@@ -53,7 +34,7 @@ pub struct Method {
 pub trait Rpc: prost::Message + 'static {
     /// The message that the rpc returns or streams.
     type Response: prost::Message + Default + 'static;
-    /// The rpc's index in [`PARTNER_METHODS`], or beyond its end if it was added after release 0.3.
+    /// The rpc's index in [`PARTNER_METHODS`].
     const METHOD: usize;
 
     /// Returns the field for the idempotency key, if the request needs one.

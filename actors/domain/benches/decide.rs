@@ -5,17 +5,20 @@
 
 #![allow(missing_docs, clippy::disallowed_macros, clippy::disallowed_methods, clippy::disallowed_types)]
 
-use criterion::{Criterion, Throughput, criterion_group, criterion_main};
-use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use std::hint::black_box;
 use std::time::{Duration, Instant};
+
+use criterion::{Criterion, Throughput, criterion_group, criterion_main};
+use onsale_core::change::Change;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{Kind, Rule, RuleInputs, Scratch, Terms, Ticket};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
 
 /// Returns a venue of 20,000 seats in rows of 25, divided into `sections` equal sections.
 fn venue(sections: usize) -> Venue {
@@ -44,7 +47,7 @@ struct Driver {
 impl Driver {
     fn new(sections: usize) -> Driver {
         let rules = SaleRules { test_mode: true, ..SaleRules::default() };
-        let sale = Sale::new(&venue(sections), rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap();
+        let sale = Sale::new(&venue(sections), rules, 7, onsale_core::bounds::FIRST_LEVEL).unwrap();
         let mut driver = Driver { sale, changes: Vec::with_capacity(1 << 16), sequence: 0 };
         driver.apply(Command::OpenSale);
         driver

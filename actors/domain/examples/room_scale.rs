@@ -10,10 +10,10 @@ use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Instant;
 
-use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::{Seed, verify};
-use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
+use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::{Seed, verify};
+use onsale_core::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
 struct CountingAllocator;
 

@@ -8,12 +8,14 @@
 use std::alloc::{GlobalAlloc, Layout, System};
 use std::sync::atomic::{AtomicUsize, Ordering};
 
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::command::{Command, Request};
 
 struct CountingAllocator;
 
@@ -53,14 +55,14 @@ fn main() {
     let small = venue(20);
     let venue_bytes = ALLOCATED.load(Ordering::Relaxed) - before;
     let sales: Vec<Sale> = (0..100)
-        .filter_map(|seed| Sale::new(&small, SaleRules::default(), seed, onsale_domain::sale::FIRST_LEVEL).ok())
+        .filter_map(|seed| Sale::new(&small, SaleRules::default(), seed, onsale_core::bounds::FIRST_LEVEL).ok())
         .collect();
     let used = ALLOCATED.load(Ordering::Relaxed) - before - venue_bytes;
     println!("idle sale of 500 seats: {} bytes", used / sales.len());
     drop(sales);
 
     let before = ALLOCATED.load(Ordering::Relaxed);
-    let Ok(mut sale) = Sale::new(&venue(4_000), SaleRules::default(), 1, onsale_domain::sale::FIRST_LEVEL) else {
+    let Ok(mut sale) = Sale::new(&venue(4_000), SaleRules::default(), 1, onsale_core::bounds::FIRST_LEVEL) else {
         return;
     };
     println!("new sale of 100,000 seats: {} KB", (ALLOCATED.load(Ordering::Relaxed) - before) / 1_000);

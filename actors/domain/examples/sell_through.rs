@@ -15,13 +15,16 @@
 
 use std::time::Instant;
 
-use onsale_domain::change::Change;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::outcome::{Outcome, SeatRun};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{Sale, SectionPlanes};
+use onsale_core::change::Change;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::outcome::{Outcome, SeatRun};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::SectionPlanes;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
 
 const SECTIONS: usize = 40;
 const ROWS: usize = 20;

@@ -3,6 +3,5 @@
 //!
 //! Each module names the `Feature` that replaced it. `replay` has the logic that only old log entries need.
 
-mod discounts;
 mod invoices;
 mod order_money;

@@ -8,26 +8,25 @@
 //! `resolver` then completes, compensates or reports the partial work.
 
 mod channel;
-mod message;
+mod deliver_messages;
+mod expire_transactions;
+pub mod orphans;
 mod pending;
 mod resolver;
-mod transaction;
-mod work;
-
-pub use channel::{Batch, Channel, Packet};
-pub use message::Message;
-pub use pending::{Pending, PendingKind};
-pub use resolver::{Discrepancy, Finding};
-pub use transaction::{DECIDE_WITHIN_MS, Plan, Status, Transaction, TransactionId, Update};
-pub use work::Work;
-pub(crate) use work::{Context, Part};
+pub(crate) mod transaction;
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
 
-use crate::exchange::{OrphanWatch, WatchId};
-use crate::ids::SaleId;
-use crate::rejection::Rejection;
+pub use channel::{Batch, Channel, Packet};
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+use orphans::{OrphanWatch, WatchId};
+pub use pending::{Pending, PendingKind};
+pub use resolver::{Discrepancy, Finding};
+pub use transaction::{DECIDE_WITHIN_MS, EVENTS_MAX, Plan, Refusal, Status, Transaction, TransactionId, Update};
+
 use crate::sale::Sale;
 
 /// The address of the root group's directory of events. It receives messages, but sends none.

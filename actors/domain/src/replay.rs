@@ -4,6 +4,7 @@
 //! Each module names the `Feature` that replaced it. `old_records` has the logic that old data still needs today.
 
 mod imports;
+mod pending;
 mod rebooking;
 mod returns;
-pub(crate) mod seasons;
+pub mod seasons;

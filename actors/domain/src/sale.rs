@@ -3,86 +3,50 @@
 //! The sale actor changes it by passing committed log entries to `apply`, and `command/` implements each command. The
 //! sale knows nothing about batches, nodes or wire formats.
 
-mod after_sale;
-mod anomalies;
+pub mod after_sale;
 mod apply;
-mod audit_log;
-mod basket;
-pub(crate) mod checkout_terms;
-mod documents;
-mod exact_hold;
-mod gifts;
-mod groups;
-mod guests;
-mod hopeless;
-mod house_seats;
-mod inventory;
-mod invoices;
-mod lineage;
-mod on_sale;
-mod order_history;
-mod ownership;
-pub mod partner_feed;
-pub mod partner_money;
-mod payments;
-mod postings;
-mod prices;
-pub mod retention;
-mod returns;
-mod revenue;
-mod schedule;
-mod slots;
-mod slow_payments;
-mod supply;
-mod tickets;
-mod till;
-mod vault;
+pub mod audit_log;
+#[cfg(test)]
+pub(crate) mod encoding_tests;
+pub mod extensions;
+mod image;
+mod inquiries;
+pub mod invariants;
+pub mod organiser;
+mod reactions;
+pub mod references;
+mod sizes;
+pub mod state;
 mod views;
-mod vouchers;
-mod waiting_room;
 mod warm;
-
-pub use crate::bounds::{FIRST_LEVEL, TIME_MAX_MS};
-pub use crate::seating::{ChannelLimits, Supply};
-pub use after_sale::AfterSaleCounts;
-pub use basket::{HeldTicket, HoldDetails};
-pub use gifts::Gift;
-pub use groups::BuyingGroupView;
-pub(crate) use groups::group_key;
-pub use invoices::IssuedInvoice;
-pub(crate) use invoices::{apportion, with_tax};
-pub(crate) use on_sale::SaleAction;
-pub use order_history::{OrderEnding, OrderHistory};
-pub use payments::{PaymentCounts, PaymentTask, Step};
-pub(crate) use postings::withdraw_funds;
-pub use prices::{PriceWithList, QuoteQuery};
-pub use returns::{BuyerTerms, CounterQuote, DatedTier, ReturnQuote, TicketTerms};
-pub(crate) use returns::{Removal, Repricing};
-pub use revenue::{RevenueItem, RevenueLine};
-pub use views::{Counts, HoldLookup};
-pub use warm::{PrefetchHint, PrefetchIds};
 
 use std::sync::Arc;
 
-use crate::after_sale::{AfterSale, AfterSaleState};
-use crate::audit_log::Record;
-use crate::change::{Change, Fact, SeatState};
-use crate::chunked_vec::ChunkedVec;
-use crate::extensions::Extensions;
-use crate::features::Feature;
-use crate::idempotency::Idempotency;
-use crate::ids::{Revision, SeatRef};
-use crate::orders::Orders;
-use crate::outcome::SeatRun;
-use crate::price::PriceLocation;
-use crate::rejection::Phase;
-use crate::rules::SaleRules;
-use crate::season::Seasons;
-use crate::seating::Seating;
-use crate::ticket::TicketCodes;
-use crate::vault::Vault;
-use crate::venue::{Venue, VenueError};
-use crate::waiting_room::WaitingRoom;
+pub use after_sale::queries::AfterSaleCounts;
+use after_sale::{AfterSale, AfterSaleState};
+use audit_log::Record;
+use extensions::Extensions;
+pub use image::SaleImage;
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::change::{Change, Fact, SeatState};
+use onsale_core::collections::ChunkedVec;
+use onsale_core::features::Feature;
+use onsale_core::idempotency::Idempotency;
+use onsale_core::ids::{Revision, SeatRef};
+use onsale_core::orders::Orders;
+use onsale_core::outcome::SeatRun;
+use onsale_core::price::PriceLocation;
+use onsale_core::rejection::Phase;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::Seating;
+use onsale_core::ticket::TicketCodes;
+use onsale_core::venue::{Venue, VenueError};
+use onsale_core::waiting_room::WaitingRoom;
+pub use views::{Counts, HoldLookup};
+pub use warm::{PrefetchHint, PrefetchIds};
+
+use crate::orders::season_table::Seasons;
+use crate::orders::vault::Vault;
 
 #[derive(Clone, Debug)]
 pub struct Sale {

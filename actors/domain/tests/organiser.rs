@@ -2,18 +2,21 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
+use onsale_domain::administration::halls;
+use onsale_domain::administration::halls::{Hall, ListHalls};
+use onsale_domain::administration::import::mappings;
+use onsale_domain::administration::import::mappings::ListMappings;
+use onsale_domain::box_office::tills;
+use onsale_domain::box_office::tills::{Action, ListSessions, Session, Step};
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::organiser::customers::{Block, Mirror, Update};
-use onsale_domain::organiser::halls::{self, Hall, ListHalls};
-use onsale_domain::organiser::mailings::{self, Audience, Content, Filter, Progress, Status};
-use onsale_domain::organiser::mappings::{self, ListMappings};
-use onsale_domain::organiser::tills::{self, Action, ListSessions, Session, Step};
-use onsale_domain::organiser::{Organiser, Query as _};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::stored::Stored as _;
+use onsale_domain::customers::mailings::{Audience, Content, Filter, Progress, Status};
+use onsale_domain::customers::{Block, Mirror, Update, mailings};
+use onsale_domain::sale::organiser::{Organiser, Query as _};
 
 const NOW_MS: u64 = 1_800_000_000_000;
 
@@ -162,8 +165,8 @@ fn saved_mappings_are_bounded_and_the_oldest_is_dropped() {
 
 #[test]
 fn visits_count_once_start_again_after_test_mode_and_are_bounded() {
-    use onsale_domain::ids::SaleId;
-    use onsale_domain::organiser::visits::{ENTRIES_MAX, GetVisits, Visits};
+    use onsale_core::ids::SaleId;
+    use onsale_domain::customers::visits::{ENTRIES_MAX, GetVisits, Visits};
 
     let (mut actor, shop) = (Actor::new(), PartnerId(1));
     let mut count = |report: u64, is_test: bool, events: std::ops::Range<u64>| {
@@ -200,7 +203,7 @@ impl Actor {
         let filter = Filter { reminded_starts_ms: reminded_starts_ms.iter().copied().collect(), ..Filter::default() };
         let content = Box::new(Content {
             id,
-            audience: Audience::Holders { event: onsale_domain::ids::SaleId(1), series: None, filter },
+            audience: Audience::Holders { event: onsale_core::ids::SaleId(1), series: None, filter },
             texts: Vec::new(),
             send_at_ms: NOW_MS - 1,
             expected: 0,
@@ -214,14 +217,14 @@ impl Actor {
     }
 
     fn check_mailing(&mut self, id: u128, starts_ms: u64, is_cancelled: bool) {
-        let events = [(onsale_domain::ids::SaleId(1), (Some(starts_ms), is_cancelled))].into();
+        let events = [(onsale_core::ids::SaleId(1), (Some(starts_ms), is_cancelled))].into();
         self.run(Service::CheckMailing { id, events }).unwrap();
     }
 
     /// `version` counts the calls from 0.
     fn set_contacts(&mut self, version: u64, contacts: &[(u32, u128)], replaced: &[(u32, u32)]) {
         let update = Box::new(Update {
-            event: onsale_domain::ids::SaleId(1),
+            event: onsale_core::ids::SaleId(1),
             base: Mirror { checksum: version, erased: 0 },
             erased: 0,
             blocks: vec![Block {
@@ -309,7 +312,7 @@ fn address_that_joins_during_a_mailing_is_not_missed() {
 #[test]
 fn emails_count_towards_the_quota_for_a_day() {
     let mut actor = Actor::new();
-    actor.0.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    actor.0.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
     actor.mail(1, &[]).unwrap();
     actor.check_mailing(1, NOW_MS, false);
     // The second record is a repetition.
@@ -323,7 +326,7 @@ fn emails_count_towards_the_quota_for_a_day() {
 #[test]
 fn mailing_notes_every_buyer_of_a_rush() {
     let mut actor = Actor::new();
-    actor.0.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    actor.0.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
     actor.mail(1, &[]).unwrap();
     actor.check_mailing(1, NOW_MS, false);
     actor.record_one_email(1, 0, Some(1));
@@ -331,7 +334,7 @@ fn mailing_notes_every_buyer_of_a_rush() {
     for index in 0..100 {
         let contacts = Vec::from_iter((index * 64..(index + 1) * 64).map(|it| (it, u128::from(it) + 1)));
         let block = Block { index, checksum: 1, contacts, replaced: Vec::new() };
-        let (event, base) = (onsale_domain::ids::SaleId(1), Mirror { checksum, erased: 0 });
+        let (event, base) = (onsale_core::ids::SaleId(1), Mirror { checksum, erased: 0 });
         let update = Box::new(Update { event, base, erased: 0, blocks: vec![block] });
         actor.run(Service::UpdateCustomers { update }).unwrap();
         checksum ^= 1;
@@ -367,9 +370,8 @@ fn tag_of_an_unfinished_campaign_cannot_be_deleted() {
         expected: 0,
     });
     actor.run(Service::CreateMailing { content }).unwrap();
-    let delete = || Service::ChangeTags {
-        change: Box::new(onsale_domain::organiser::customers::tags::TagChange::Delete { id: 1 }),
-    };
+    let delete =
+        || Service::ChangeTags { change: Box::new(onsale_domain::customers::tags::TagChange::Delete { id: 1 }) };
     assert_eq!(actor.run(delete()), Err(Rejection::ReferenceInUse));
     actor.run(Service::CancelMailing { id: 1 }).unwrap();
     assert_eq!(actor.run(delete()), Ok(()));

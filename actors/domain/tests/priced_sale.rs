@@ -9,19 +9,23 @@
 
 use std::sync::Arc;
 
-use onsale_domain::Feature;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
-use onsale_domain::price::{
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::orders::PriceList;
+use onsale_core::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{
     Audience, Fee, FeePer, Kind, Limits, List, Price, PriceLocation, PurchaseOptions, Rule, ShortString, Skip, Step,
     TaxRounding, TaxRoundingLevel, Taxes, Terms, TicketChoice, TicketType,
 };
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::QuoteQuery;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{PriceList, Sale, invariants};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::event::QuoteQuery;
+use onsale_domain::sale::invariants;
 
 mod buyers;
 mod conditions;

@@ -7,7 +7,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::price::{
+use onsale_core::price::{
     Kind, Rule, RuleInputs, RuleStock, Scratch, Skip, Step, TaxRounding, TaxRoundingLevel, Taxes, Terms, TermsError,
     Ticket, WHOLE_PPM,
 };

@@ -1,8 +1,9 @@
-//! Scans the domain's sources to keep them deterministic and readable. This complements the lints in `clippy.toml`.
+//! Scans the sources of the domain and its core to keep them deterministic and readable. This complements the lints in `clippy.toml`.
 
 // These tests read files.
 #![allow(clippy::disallowed_methods)]
 
+use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use onsale_domain::command::CommandKind;
@@ -16,9 +17,10 @@ fn collect_paths(directory: &Path, paths: &mut Vec<PathBuf>) {
 
 /// Returns the path and text of every source file.
 fn files() -> Vec<(String, String)> {
-    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src");
     let mut paths = Vec::new();
-    collect_paths(&root, &mut paths);
+    for directory in ["src", "../core/src"] {
+        collect_paths(&Path::new(env!("CARGO_MANIFEST_DIR")).join(directory), &mut paths);
+    }
     paths
         .into_iter()
         .map(|path| {
@@ -30,16 +32,18 @@ fn files() -> Vec<(String, String)> {
 
 #[test]
 fn domain_depends_only_on_hash_crates() {
-    let manifest = concat!(env!("CARGO_MANIFEST_DIR"), "/Cargo.toml");
-    let manifest = std::fs::read_to_string(manifest).unwrap();
-    let dependencies = manifest.split("[dependencies]").nth(1).and_then(|rest| rest.split("\n[").next());
-    let names: Vec<&str> = dependencies
-        .expect("dependencies")
-        .lines()
-        .filter_map(|line| line.split(['.', ' ', '=']).next())
-        .filter(|name| !name.is_empty())
-        .collect();
-    assert_eq!(names, ["sha2", "siphasher", "xxhash-rust"]);
+    let allowed = [("Cargo.toml", ["onsale-core", "xxhash-rust"]), ("../core/Cargo.toml", ["sha2", "siphasher"])];
+    for (manifest, allowed) in allowed {
+        let manifest = std::fs::read_to_string(Path::new(env!("CARGO_MANIFEST_DIR")).join(manifest)).unwrap();
+        let dependencies = manifest.split("[dependencies]").nth(1).and_then(|rest| rest.split("\n[").next());
+        let names: Vec<&str> = dependencies
+            .expect("dependencies")
+            .lines()
+            .filter_map(|line| line.split(['.', ' ', '=']).next())
+            .filter(|name| !name.is_empty())
+            .collect();
+        assert_eq!(names, allowed);
+    }
 }
 
 #[test]
@@ -87,8 +91,23 @@ fn every_file_has_a_header_and_stays_small() {
 fn every_command_has_a_file_of_its_own() {
     let paths: Vec<String> = files().into_iter().map(|(path, _)| path).collect();
     for kind in CommandKind::ALL {
-        let files = ["command", "replay/seasons"].map(|it| format!("src/{it}/{}.rs", kind.about().name));
-        let exists = |file: &String| paths.iter().any(|path| path.ends_with(file));
-        assert!(files.iter().any(exists), "{}", files[0]);
+        let file = format!("/{}.rs", kind.about().name);
+        assert!(paths.iter().any(|path| path.ends_with(&file) && !path.contains("../core/")), "{file}");
     }
+}
+
+#[test]
+fn no_two_stored_records_share_an_id() {
+    let mut ids = BTreeSet::new();
+    for (path, text) in files() {
+        let code = text.lines().filter(|line| !line.trim_start().starts_with("//"));
+        for brackets in code.flat_map(|line| line.split('[').skip(1)) {
+            if let Some((id, _)) = brackets.split_once(':')
+                && let Ok(id) = id.trim_end_matches(" bounded").parse::<u16>()
+            {
+                assert!(ids.insert(id), "{path}: another record has the ID {id}");
+            }
+        }
+    }
+    assert!(ids.contains(&531) && ids.contains(&823), "the scan misses the IDs of `List` and `Extensions`");
 }

@@ -27,15 +27,19 @@
 use std::collections::BTreeMap;
 use std::fmt::Write;
 
-use onsale_domain::Feature;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::sale::FIRST_LEVEL;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{Sale, SectionPlanes, invariants};
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::seating::SectionPlanes;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::sale::invariants;
 
 /// 2026-01-01 00:00 UTC.
 const MIDNIGHT_MS: u64 = 1_767_225_600_000;

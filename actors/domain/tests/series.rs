@@ -3,17 +3,17 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::outcome::Outcome;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::Venue;
 use onsale_domain::Sale;
+use onsale_domain::administration::series::{GetReports, GetSeries, SeriesChange};
 use onsale_domain::command::{Request, Service};
-use onsale_domain::directory::NewSchedule;
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::organiser::Query as _;
-use onsale_domain::organiser::series::{GetReports, GetSeries, SeriesChange};
-use onsale_domain::outcome::Outcome;
+use onsale_domain::event::directory::NewSchedule;
+use onsale_domain::event::schedule::Schedule;
 use onsale_domain::protocol::DIRECTORY;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::schedule::Schedule;
-use onsale_domain::venue::Venue;
+use onsale_domain::sale::organiser::Query as _;
 
 const DATES: [SaleId; 2] = [SaleId(1), SaleId(2)];
 
@@ -24,10 +24,10 @@ fn organiser() -> SaleId {
 fn empty(id: SaleId) -> Sale {
     if id.is_organiser() {
         let mut organiser = Sale::named_organiser("Opera", 1).unwrap();
-        organiser.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+        organiser.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
         return organiser;
     }
-    Sale::new(&Venue::default(), SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).unwrap()
+    Sale::new(&Venue::default(), SaleRules::default(), 1, onsale_core::features::Feature::HIGHEST_LEVEL).unwrap()
 }
 
 struct Actors(BTreeMap<SaleId, Sale>);

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use onsale_core::price::ShortString;
 use onsale_domain::Sale;
-use onsale_domain::price::ShortString;
 use tokio::time::Instant;
 
 use crate::payment_worker::ProvidersSlot;

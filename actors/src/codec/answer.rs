@@ -1,10 +1,10 @@
 //! Encodes and decodes packed answers (`onsale.channel.v1.SessionResponse.packed`). The sale actor writes this format
 //! directly, and it reaches the caller without conversion.
 
-use onsale_domain::ids::Revision;
-use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use onsale_domain::price::Price;
-use onsale_domain::rejection::{Packed, Rejection, Retry};
+use onsale_core::ids::Revision;
+use onsale_core::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_core::price::Price;
+use onsale_core::rejection::{Packed, Rejection, Retry};
 pub use onsale_proto::channel::v1::FailureReason;
 use onsale_proto::channel::v1::Payment;
 use prost::Message as _;
@@ -244,7 +244,7 @@ fn decode_one(fields: &mut FieldReader<'_>) -> Option<(u32, Answer)> {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::price::PricedTicket;
+    use onsale_core::price::PricedTicket;
 
     use super::*;
 

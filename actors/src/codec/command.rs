@@ -6,20 +6,21 @@ pub mod options;
 mod payments;
 pub mod place_hold;
 
-pub(super) use payments::{flag, money, put_money, put_reference, reference};
-
 use std::sync::Arc;
 
-use onsale_domain::Feature;
-use onsale_domain::command::{
-    ChangeHold, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Service, SetRoom,
-};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::waiting_room::Token;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId, SeatRef, VisitorId};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::PurchaseOptions;
+use onsale_core::stored::Stored as _;
+use onsale_core::waiting_room::Token;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_domain::command::{Command, CommandKind, Service};
+use onsale_domain::holds::ChangeHold;
+use onsale_domain::holds::room::SetRoom;
+pub(super) use payments::{flag, money, put_money, put_reference, reference};
 use prost::Message as _;
 
 use super::{FieldReader, prices, rules, waiting_room};
@@ -289,7 +290,7 @@ fn decode_fields<'a>(
         CommandKind::ReopenSale => Command::ReopenSale,
         CommandKind::ExpireHolds => Command::ExpireHolds,
         CommandKind::SetRules => {
-            let message = onsale_proto::log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_log::v1::SaleRules::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetRules(Box::new(rules::from_proto(&message)?))
         }
         CommandKind::BlockSeats => Command::BlockSeats { seats: decode_seats(fields, &mut scratch.seats)? },
@@ -303,7 +304,7 @@ fn decode_fields<'a>(
             Command::SetNote { note: decode_text(std::mem::take(&mut fields.0), &mut scratch.text)? }
         }
         CommandKind::SetPrices => {
-            let message = onsale_proto::log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_log::v1::PriceList::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::SetPrices(Arc::new(prices::from_proto(&message)?))
         }
         CommandKind::PlaceHold | CommandKind::PlaceHoldWithPass => {
@@ -346,7 +347,7 @@ fn decode_fields<'a>(
             Command::from(Service::take(&mut fields.0).filter(|service| service.kind() == kind)?)
         }
         CommandKind::OpenRoom => {
-            let message = onsale_proto::log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
+            let message = onsale_log::v1::RoomPlan::decode(std::mem::take(&mut fields.0)).ok()?;
             Command::OpenRoom(Box::new(waiting_room::plan_from_proto(&message)?))
         }
         CommandKind::MoveRoom => Command::MoveRoom { lobby_at_ms: fields.u64()?, open_at_ms: fields.u64()? },

@@ -1,9 +1,9 @@
 //! Documents (`onsale.log.v1.Document`) carry commands that exceed a record's 16-bit length. They use the same kinds
 //! and bodies as records, so a command means the same in both.
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_domain::command::{CommandKind, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 
 use super::command::{Malformed, Scratch, encode_body};
 use super::record::{Header, read};

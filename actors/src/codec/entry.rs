@@ -98,7 +98,7 @@ fn read_nested<'a>(key: u8, bytes: &mut &'a [u8]) -> Option<&'a [u8]> {
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1 as log;
+    use onsale_log::v1 as log;
     use proptest::prelude::*;
     use prost::Message as _;
 

@@ -1,14 +1,15 @@
 //! Builds the payment status of an order as partners see it (`onsale.channel.v1.Payment`).
 
 use bytes::Bytes;
-use onsale_domain::basket::Basket;
-use onsale_domain::hold::Hold;
-use onsale_domain::ids::{OrderId, PartnerId};
-use onsale_domain::order::{Order, OrderState};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::PriceWithList;
-use onsale_domain::season::{PURCHASE_ROUND, Season, SeasonStatus};
-use onsale_domain::{Charge, Sale, Stage};
+use onsale_core::hold::Hold;
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::order::{Order, OrderState};
+use onsale_core::orders::{Charge, Stage};
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
+use onsale_domain::event::PriceWithList;
+use onsale_domain::orders::basket_part::Basket;
+use onsale_domain::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus};
 use onsale_proto::channel::v1::{BankTransfer, BasketHold, GetBasketResponse, Payment, PaymentState};
 
 /// The payment page closes this long before the hold expires, or a quarter of the hold's lifetime if that is less, so

@@ -10,14 +10,14 @@
 
 use std::sync::Arc;
 
-use onsale_domain::PriceList;
-use onsale_domain::price::{
+use onsale_core::orders::PriceList;
+use onsale_core::price::{
     AddOnSlots, AppliedDiscount, Audience, Fee, FeePer, Kind, Limits, List, Price, PricedTicket, Rule, TaxRounding,
     TaxRoundingLevel, Taxes, Terms, TicketType,
 };
-use onsale_domain::stored::Stored;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::price_rule::Kind as RuleKind;
+use onsale_core::stored::Stored;
+use onsale_log::v1 as log;
+use onsale_log::v1::price_rule::Kind as RuleKind;
 
 use super::FieldReader;
 

@@ -6,19 +6,18 @@
 
 mod spelling;
 
-pub(crate) use self::spelling::NORMALIZATION_LEVEL;
-pub use self::spelling::{NormalizationTrailer, with_normalized_request};
-
 use std::ops::Range;
 
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::waiting_room::Token;
 use onsale_domain::command::{Command, CommandKind, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::references::attempt;
+use onsale_domain::sale::references::attempt;
 use onsale_domain::sale::{PrefetchHint, PrefetchIds};
-use onsale_domain::waiting_room::Token;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+pub(crate) use self::spelling::NORMALIZATION_LEVEL;
+pub use self::spelling::{NormalizationTrailer, with_normalized_request};
 use super::FieldReader;
 use super::command::{Malformed, Scratch, decode_body, encode_body};
 
@@ -161,7 +160,7 @@ pub fn with_principal(record: &[u8], principal: &[u8]) -> Option<Vec<u8>> {
 
 /// Returns a copy of the record with a partner's reference in place of a principal, or `None` if it would be too long.
 pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
-    let marked = [&[onsale_domain::references::MARKER], reference.as_bytes()].concat();
+    let marked = [&[onsale_domain::sale::references::MARKER], reference.as_bytes()].concat();
     let mut out = with_principal(record, &marked)?;
     let level = (out[3] & !FLAGS).max(Feature::PartnerReferences.level() as u8);
     out[3] = (out[3] & FLAGS) | level;
@@ -171,7 +170,7 @@ pub fn with_reference(record: &[u8], reference: &str) -> Option<Vec<u8>> {
 /// Returns the partner's reference, if the record has one.
 #[inline]
 pub fn reference(record: &[u8]) -> Option<&str> {
-    onsale_domain::references::parse(principal(record))
+    onsale_domain::sale::references::parse(principal(record))
 }
 
 /// Returns the kind of a record as its raw number.

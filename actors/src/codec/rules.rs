@@ -1,8 +1,8 @@
 //! Converts a sale's rules to and from their stored Protobuf message.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::ChannelId;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_log::v1 as log;
 
 pub fn to_proto(rules: &SaleRules) -> log::SaleRules {
     let SaleRules {

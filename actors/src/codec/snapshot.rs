@@ -7,21 +7,21 @@ pub mod chapters;
 mod legacy;
 mod payments;
 
-pub use legacy::{restore, to_proto};
-
 use bytes::Bytes;
-use onsale_cluster::level::Level;
-use onsale_domain::command::PaymentReference;
-use onsale_domain::hold::Hold;
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
-use onsale_domain::order::{Order, OrderState};
-use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
-use onsale_domain::rejection::{Packed, Rejection};
-use onsale_domain::state::{
-    EndedHold, Ending, RememberedRejection, RememberedSuccess, SaleState, StateError, Watermark,
-};
-use onsale_domain::{Feature, Sale, SectionPlanes};
-use onsale_proto::log::v1 as log;
+pub use legacy::{restore, to_proto};
+use onsale_core::features::Feature;
+use onsale_core::hold::Hold;
+use onsale_core::idempotency::{RememberedRejection, RememberedSuccess, Watermark};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
+use onsale_core::order::{Order, OrderState};
+use onsale_core::outcome::{Done, SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::{Packed, Rejection};
+use onsale_core::seating::{EndedHold, Ending, SectionPlanes};
+use onsale_domain::Sale;
+use onsale_domain::sale::state::{SaleState, StateError};
+use onsale_log::v1 as log;
+use onsale_map::level::Level;
 
 use super::FieldReader;
 

@@ -1,7 +1,7 @@
 //! Converts a venue to and from its stored Protobuf message.
 
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_proto::log::v1 as log;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_log::v1 as log;
 
 use super::FieldReader;
 

@@ -11,12 +11,14 @@
 //! - `passed_with`: the tickets that were left when a party was skipped as too large.
 
 use bytes::Bytes;
-use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::state::{PassState, RoomState, TokenUsageState, VisitorList, VisitorState};
-use onsale_domain::waiting_room::{LaneRules, Plan, Reason, Removal, RoomPhase, VisitorPhase};
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::state::{PassState, RoomState};
+use onsale_core::waiting_room::{
+    LaneRules, Plan, Reason, Removal, RoomPhase, TokenUsageState, VisitorList, VisitorPhase, VisitorState,
+};
+use onsale_log::v1 as log;
 
 use super::FieldReader;
 use super::snapshot::{pack, unpack};

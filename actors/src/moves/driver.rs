@@ -6,12 +6,11 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
-use onsale_cluster::map::{Assignment, MOVES_MAX, MapRejection, Move, MoveStage, SaleState};
 use onsale_cluster::node::MapFailure;
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::{FenceSale, MovePiece, OpenArrival};
+use onsale_core::ids::SaleId;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::{FenceSale, MovePiece, OpenArrival};
+use onsale_map::{Assignment, GroupId, MOVES_MAX, MapRejection, Move, MoveStage, SaleState};
 use tokio::time::{Instant, timeout};
 
 use super::{MoveFailure, MoveGuard, MoveStats, Mover, Rewrite, STEP_TIMEOUT};

@@ -10,11 +10,10 @@ use std::sync::Weak;
 use std::time::Duration;
 
 use onsale_cluster::machine::Machine as _;
-use onsale_cluster::map::{Assignment, MoveStage};
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::{DiscardCopy, FenceSale, LiftFence, OpenArrival};
+use onsale_core::ids::SaleId;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::{DiscardCopy, FenceSale, LiftFence, OpenArrival};
+use onsale_map::{Assignment, GroupId, MoveStage};
 use tokio::time::{sleep, timeout};
 
 use super::step::{NextStep, next_step};

@@ -8,13 +8,14 @@
 use std::cmp::Reverse;
 
 use onsale_cluster::machine::Machine as _;
-use onsale_cluster::map::{Assignment, SaleEntry, SaleState};
 use onsale_cluster::node::MapFailure;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::Phase;
-use onsale_proto::cluster::v1::WholeSale;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{self as log, ReserveSale, SetSaleState};
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Phase;
+use onsale_log::peer::v1::WholeSale;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{ReserveSale, SetSaleState};
+use onsale_map::{Assignment, SaleEntry, SaleState};
 
 use super::Mover;
 use crate::sales::GroupSales;

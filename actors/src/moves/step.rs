@@ -7,8 +7,7 @@
 //! A copy is `Arriving` while incomplete, `Arrived` when complete but not yet active, and `Fenced` once a move has
 //! stopped its writes. The *driver* is the task that copies the sale.
 
-use onsale_cluster::map::{Assignment, MoveStage};
-use onsale_cluster::types::GroupId;
+use onsale_map::{Assignment, GroupId, MoveStage};
 
 use crate::sales::CopyState;
 

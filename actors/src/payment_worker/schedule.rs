@@ -10,8 +10,8 @@ use std::cell::Cell;
 use std::collections::{BTreeMap, HashMap};
 use std::time::Duration;
 
-use onsale_domain::ids::OrderId;
-use onsale_domain::sale::{PaymentTask, Step};
+use onsale_core::ids::OrderId;
+use onsale_domain::orders::{PaymentTask, Step};
 use tokio::time::Instant;
 
 use crate::bugs::{Bug, planted};

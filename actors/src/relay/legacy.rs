@@ -1,13 +1,14 @@
 //! The relay's jobs for work that began before log level 4, when each feature had a protocol of its own.
 
 use futures::future::join_all;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::TradeIn;
-use onsale_domain::command::{RebookStep, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::import::{Import, NO_HOME, Step};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::{SeasonStep, StepReply};
+use onsale_domain::administration::import::{Import, NO_HOME, Step};
+use onsale_domain::command::Service;
+use onsale_domain::exchanges::{RebookStep, TradeIn};
+use onsale_domain::packages::seasons::StepReply;
+use onsale_domain::replay::seasons::SeasonStep;
 
 use super::SaleClient;
 
@@ -32,7 +33,7 @@ pub(super) fn is_needed(sale: &Sale) -> bool {
 pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
     let rebookings = sale.after_sale_header().rebookings.iter();
     sale.seasons_due(OrderId(0))
-        .take_while(|_| !sale.has(onsale_domain::Feature::Protocol))
+        .take_while(|_| !sale.has(onsale_core::features::Feature::Protocol))
         .map(Key::Season)
         .chain(rebookings.map(|it| Key::Exchange(it.trade_in.new_order)))
         .chain([Key::Import])

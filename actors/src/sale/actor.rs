@@ -10,9 +10,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize};
 
 use onsale_cluster::group::Group;
+use onsale_core::change::Change;
+use onsale_core::ids::{Revision, SaleId};
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::ids::{Revision, SaleId};
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, SpawnErr};
 use tokio::task::JoinHandle;
 use tokio::time::Instant;
@@ -101,7 +101,7 @@ pub(crate) async fn spawn(
 ) -> Result<SaleHandle, SpawnErr> {
     let SpawnArgs { id, creation, applied_index, level, origin } = args;
     let mut recent = Vec::new();
-    let group_index = onsale_cluster::map::index_in_group(applied_index);
+    let group_index = onsale_map::index_in_group(applied_index);
     let mut feed_marks = FeedMarks::new(group_index);
     let state = match origin {
         Origin::Moved(sale, changes) => {

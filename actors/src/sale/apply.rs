@@ -8,15 +8,16 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use onsale_cluster::level::Level;
-use onsale_cluster::map::index_in_group;
-use onsale_domain::change::Change;
+use onsale_core::change::Change;
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::outcome::{Done, Outcome};
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, CommandKind, Request, Service};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId};
-use onsale_domain::outcome::{Done, Outcome};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Sale, SaleImage};
-use onsale_proto::log::v1 as log;
+use onsale_domain::sale::SaleImage;
+use onsale_log::v1 as log;
+use onsale_map::index_in_group;
+use onsale_map::level::Level;
 
 use super::journal::{Journal, JournalEntry};
 use super::message::{Delivery, DeliveryBody};
@@ -339,7 +340,7 @@ impl DetailRequest {
         match self {
             DetailRequest::Price(hold, partner) => {
                 let mut held = done.clone();
-                let hold = onsale_domain::references::attempt::resolve(hold, &mut held);
+                let hold = onsale_domain::sale::references::attempt::resolve(hold, &mut held);
                 sale.reported_price(hold, partner, &held.seats)
                     .map(|priced| responder.put_priced(log_index, done, &priced.price))
                     .is_some()

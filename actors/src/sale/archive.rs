@@ -6,12 +6,14 @@ use std::sync::atomic::Ordering;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
-use onsale_cluster::level::Level;
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::rejection::Phase;
-use onsale_domain::sale::partner_money::PartnerSummary;
-use onsale_domain::{OrderCursor, Sale, SaleImage};
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_core::orders::OrderCursor;
+use onsale_core::rejection::Phase;
+use onsale_domain::Sale;
+use onsale_domain::money::partner_money::PartnerSummary;
+use onsale_domain::sale::SaleImage;
+use onsale_log::v1 as log;
+use onsale_map::level::Level;
 use prost::Message as _;
 
 use super::handle::{ReadFailure, SaleHandle};

@@ -9,9 +9,9 @@ use std::hint::black_box;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use onsale_domain::change::{Change, Fact, SeatState};
-use onsale_domain::ids::Revision;
-use onsale_domain::outcome::SeatRun;
+use onsale_core::change::{Change, Fact, SeatState};
+use onsale_core::ids::Revision;
+use onsale_core::outcome::SeatRun;
 use tokio::sync::watch;
 
 use super::handle::SaleHandle;

@@ -1,8 +1,8 @@
 //! Tells a sale how far the system clock is ahead of a provisional time, so that its records get the right dates.
 
-use onsale_domain::Feature;
-use onsale_domain::clock_offsets::PRECISION_MS;
+use onsale_core::features::Feature;
 use onsale_domain::command::Service;
+use onsale_domain::event::clock_offsets::PRECISION_MS;
 
 use super::owner::{Owner, State};
 

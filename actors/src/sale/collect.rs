@@ -6,11 +6,11 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use onsale_cluster::group::ProposalOutcome;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Request, SeatEffect, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 use prost::Message as _;
 use tokio::time::Instant;
 

@@ -3,7 +3,7 @@
 //!
 //! Marks are hints. A missing one makes a reader repeat entries, and never skip any.
 
-use onsale_domain::OrderCursor;
+use onsale_core::orders::OrderCursor;
 
 /// The marks are thinned whenever the feed has grown by this much.
 const THIN_EVERY: u64 = 256;

@@ -5,7 +5,7 @@
 //! so the leader rejects that server's keys here. It compares them with wall time, because log time lags while the
 //! node's clock is provisional.
 
-use onsale_domain::ids::{IdempotencyKey, PartnerId};
+use onsale_core::ids::{IdempotencyKey, PartnerId};
 
 use super::owner::{Owner, State};
 

@@ -4,9 +4,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use onsale_cluster::group::{BarrierFailure, Group};
-use onsale_cluster::types::{GroupId, Term};
-use onsale_domain::ids::{Revision, SaleId};
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::{Revision, SaleId};
+use onsale_log::v1 as log;
+use onsale_map::{GroupId, Term};
 use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 

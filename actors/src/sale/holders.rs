@@ -3,9 +3,9 @@
 //! A change to that file has no time, so its record applies only to the payments that follow it in the log. The payment
 //! worker would be too late for the first of them.
 
-use onsale_cluster::types::Term;
 use onsale_domain::command::Service;
-use onsale_domain::ledger::Custodian;
+use onsale_domain::money::ledger::Custodian;
+use onsale_map::Term;
 
 use super::owner::Owner;
 use crate::payment_worker::unrecorded_holdings;

@@ -10,8 +10,10 @@ use std::hint::black_box;
 use std::sync::Arc;
 
 use bytes::{Buf as _, Bytes};
-use onsale_domain::rejection::Phase;
-use onsale_domain::{Payment, Sale, SaleImage};
+use onsale_core::orders::Payment;
+use onsale_core::rejection::Phase;
+use onsale_domain::Sale;
+use onsale_domain::sale::SaleImage;
 
 use super::archive::ArchivedSale;
 use super::view::FreezeState;
@@ -176,14 +178,15 @@ fn split(mut entries: Bytes) -> Vec<JournalEntry> {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::rules::SaleRules;
-    use onsale_domain::venue::{SectionPlan, Venue};
+    use onsale_core::rules::SaleRules;
+    use onsale_core::venue::{SectionPlan, Venue};
 
     use super::*;
 
     fn sale() -> Sale {
         let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
-        Sale::new(&venue, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).expect("a valid venue")
+        Sale::new(&venue, SaleRules::default(), 1, onsale_core::features::Feature::HIGHEST_LEVEL)
+            .expect("a valid venue")
     }
 
     fn freeze_state() -> FreezeState {
@@ -231,9 +234,9 @@ mod tests {
         let mut journal = Journal::new(&sale, 1 << 20);
         journal.add(1, &vec![0; LIMIT_MIN]);
         let sweep = onsale_domain::command::Request {
-            partner: onsale_domain::ids::PartnerId(0),
-            channel: onsale_domain::ids::ChannelId(0),
-            key: onsale_domain::ids::IdempotencyKey(0),
+            partner: onsale_core::ids::PartnerId(0),
+            channel: onsale_core::ids::ChannelId(0),
+            key: onsale_core::ids::IdempotencyKey(0),
             hash: 0,
             command: onsale_domain::command::Command::ExpireHolds,
         };

@@ -3,10 +3,10 @@
 
 use std::time::Duration;
 
+use onsale_core::ids::{BuyerId, PartnerId, Revision, VisitorId};
+use onsale_core::outcome::Outcome;
+use onsale_core::waiting_room::QueueState;
 use onsale_domain::Sale;
-use onsale_domain::ids::{BuyerId, PartnerId, Revision, VisitorId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::waiting_room::QueueState;
 
 /// The maximum number of pass uses per sample. It is more than a sale serves in a second.
 const USED_MAX: usize = 1 << 16;

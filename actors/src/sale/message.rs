@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_cluster::group::BarrierFailure;
-use onsale_cluster::level::Level;
-use onsale_cluster::types::Term;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::SaleId;
+use onsale_log::v1 as log;
+use onsale_map::Term;
+use onsale_map::level::Level;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
 

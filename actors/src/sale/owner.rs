@@ -7,10 +7,10 @@ use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
 use onsale_cluster::group::Group;
-use onsale_cluster::types::Term;
+use onsale_core::change::Change;
+use onsale_core::ids::{Revision, SaleId};
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::ids::{Revision, SaleId};
+use onsale_map::Term;
 use tokio::time::Instant;
 use xxhash_rust::xxh3::Xxh3;
 
@@ -430,7 +430,7 @@ impl Owner {
         self.forget_proposals();
         self.applied_index = applied_index;
         self.feed_marks = feed_marks;
-        self.shared.delivered_index.store(onsale_cluster::map::index_in_group(applied_index), Ordering::Relaxed);
+        self.shared.delivered_index.store(onsale_map::index_in_group(applied_index), Ordering::Relaxed);
         self.creation = creation;
         self.tail = None;
         self.was_used = true;
@@ -470,7 +470,7 @@ impl State {
         }
     }
 
-    pub fn feed_end(&self) -> Option<onsale_domain::OrderCursor> {
+    pub fn feed_end(&self) -> Option<onsale_core::orders::OrderCursor> {
         match self {
             State::Live { sale, .. } => Some(sale.feed_end()),
             State::Frozen(_) | State::Archived(_) => None,

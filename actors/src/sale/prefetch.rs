@@ -8,8 +8,8 @@ use std::collections::VecDeque;
 use std::hint::black_box;
 use std::sync::atomic::Ordering::Relaxed;
 
+use onsale_core::ids::SeatRef;
 use onsale_domain::Sale;
-use onsale_domain::ids::SeatRef;
 
 use super::handle::Shared;
 use super::message::{Delivery, DeliveryBody, Message};

@@ -2,8 +2,8 @@
 //!
 //! Health probes use this. A key contains its creation time, so it can be rejected as too old or too far in the future.
 
-use onsale_domain::ids::{IdempotencyKey, PartnerId};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{IdempotencyKey, PartnerId};
+use onsale_core::rejection::Rejection;
 
 use super::handle::SaleHandle;
 use super::owner::Owner;

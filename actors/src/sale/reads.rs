@@ -8,11 +8,12 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use bytes::Bytes;
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
-use onsale_domain::order::Order;
-use onsale_domain::price::PurchaseOptions;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, Revision, VisitorId};
+use onsale_core::order::Order;
+use onsale_core::price::PurchaseOptions;
+use onsale_domain::Sale;
+use onsale_domain::money::Earnings;
 use onsale_domain::sale::HoldLookup;
-use onsale_domain::{Earnings, Sale};
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};

@@ -4,9 +4,9 @@
 use std::collections::BTreeSet;
 use std::sync::{Arc, MutexGuard, PoisonError};
 
-use onsale_domain::change::Fact;
-use onsale_domain::extensions::Extensions;
-use onsale_domain::references::fingerprint;
+use onsale_core::change::Fact;
+use onsale_domain::sale::extensions::Extensions;
+use onsale_domain::sale::references::fingerprint;
 
 use super::handle::{ReadFailure, SaleHandle, Shared};
 use super::owner::{Owner, State};

@@ -13,8 +13,8 @@ use std::collections::VecDeque;
 use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::Arc;
 
+use onsale_core::rejection::{Phase, Rejection};
 use onsale_domain::command::{Command, SeatEffect};
-use onsale_domain::rejection::{Phase, Rejection};
 use tokio::time::Instant;
 
 use super::message::Message;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 
 use super::archive::ArchivedSale;
 use super::handle::{SaleHandle, Shared};

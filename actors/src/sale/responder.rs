@@ -2,8 +2,8 @@
 
 use std::sync::Arc;
 
-use onsale_domain::outcome::{Done, Outcome};
-use onsale_domain::price::Price;
+use onsale_core::outcome::{Done, Outcome};
+use onsale_core::price::Price;
 use onsale_proto::channel::v1::Payment;
 use tokio::time::Instant;
 

@@ -4,9 +4,9 @@
 
 use std::sync::{Arc, OnceLock};
 
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::sellers::Sellers;
+use onsale_domain::event::sellers::Sellers;
 
 use super::owner::{Owner, State};
 

@@ -3,7 +3,7 @@
 use std::sync::atomic::Ordering;
 use std::sync::{Arc, Weak};
 
-use onsale_cluster::types::Term;
+use onsale_map::Term;
 
 use super::handle::{ReadFailure, SaleHandle, Shared};
 use super::owner::Owner;

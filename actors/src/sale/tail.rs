@@ -3,9 +3,9 @@
 
 use std::sync::{Arc, Weak};
 
-use onsale_cluster::level::Level;
 use onsale_domain::command::CommandKind;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::level::Level;
 use prost::Message as _;
 
 use super::handle::SaleHandle;

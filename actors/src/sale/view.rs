@@ -1,15 +1,17 @@
 //! The read-only views of a sale that `SaleHandle` returns.
 
 use bytes::Bytes;
-use onsale_domain::after_sale::EventStatus;
-use onsale_domain::hold::Hold;
-use onsale_domain::ids::{ChannelId, Revision};
-use onsale_domain::order::Order;
-use onsale_domain::rejection::Phase;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::{Counts, PaymentCounts};
-use onsale_domain::state::SaleState;
-use onsale_domain::{Purpose, Sale, SaleImage, SectionPlanes};
+use onsale_core::hold::Hold;
+use onsale_core::ids::{ChannelId, Revision};
+use onsale_core::order::Order;
+use onsale_core::rejection::Phase;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::{Purpose, SectionPlanes};
+use onsale_domain::Sale;
+use onsale_domain::orders::PaymentCounts;
+use onsale_domain::sale::after_sale::EventStatus;
+use onsale_domain::sale::state::SaleState;
+use onsale_domain::sale::{Counts, SaleImage};
 
 use super::waiting_room::RoomView;
 use crate::codec::snapshot::words_to_bytes;

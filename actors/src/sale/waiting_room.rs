@@ -1,12 +1,12 @@
 //! The read-only views of a sale's waiting room, and the actor methods that build them.
 
+use onsale_core::ids::{BuyerId, PartnerId, VisitorId};
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::merkle::Hash;
+use onsale_core::waiting_room::shuffle::{Evidence, EvidenceEntry};
+use onsale_core::waiting_room::{LaneRules, Plan, RoomPhase, Status, VisitorCounts, WaitingRoom};
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::{BuyerId, PartnerId, VisitorId};
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::merkle::Hash;
-use onsale_domain::waiting_room::shuffle::{Evidence, EvidenceEntry};
-use onsale_domain::waiting_room::{LaneRules, Plan, RoomPhase, Status, VisitorCounts, WaitingRoom};
 
 use super::load_meter::LoadSample;
 use super::owner::{Owner, State};

@@ -9,10 +9,11 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use onsale_cluster::level::{self, Level};
+use onsale_core::change::Change;
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::level;
+use onsale_map::level::Level;
 use prost::Message as _;
 use tokio::sync::{oneshot, watch};
 use xxhash_rust::xxh3::xxh3_64_with_seed;

@@ -3,8 +3,8 @@
 
 use std::sync::atomic::Ordering;
 
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
 
 use super::Sales;
 use super::sweep::{Scope, Sweep};

@@ -2,10 +2,10 @@
 
 use std::sync::Arc;
 
-use onsale_domain::audit_log::AuditLog;
-use onsale_domain::ids::SaleId;
-use onsale_domain::stored::Stored as _;
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::SaleId;
+use onsale_core::stored::Stored as _;
+use onsale_domain::sale::audit_log::AuditLog;
+use onsale_log::v1 as log;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 #[derive(Clone, Default)]

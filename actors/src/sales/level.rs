@@ -4,12 +4,13 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
-use onsale_cluster::level::{self, FIRST, Level};
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_map::level;
+use onsale_map::level::{FIRST, Level};
 
 // `cluster` cannot depend on `domain`, so it repeats the levels that it needs.
 const _: () = {
-    assert!(FIRST == onsale_domain::sale::FIRST_LEVEL);
+    assert!(FIRST == onsale_core::bounds::FIRST_LEVEL);
     assert!(level::HIGHEST == Feature::HIGHEST_LEVEL);
     assert!(level::AUDIT_LOG == Feature::AuditLog.level());
     assert!(level::MOVES == Feature::Moves.level());
@@ -19,8 +20,8 @@ const _: () = {
     assert!(level::OPEN_ENDED_EVENTS == Feature::OpenEndedEvents.level());
     assert!(level::SAFE_DEFAULTS == Feature::SafeDefaults.level());
     assert!(level::ORGANISERS == Feature::Organisers.level());
-    assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.start).is_organiser());
-    assert!(onsale_domain::ids::SaleId(onsale_cluster::map::Map::ORGANISER_IDS.end - 1).is_organiser());
+    assert!(onsale_core::ids::SaleId(onsale_map::Map::ORGANISER_IDS.start).is_organiser());
+    assert!(onsale_core::ids::SaleId(onsale_map::Map::ORGANISER_IDS.end - 1).is_organiser());
 };
 
 /// The level never decreases. A sale may read it before applying earlier entries, which is safe: anything that it then

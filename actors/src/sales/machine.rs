@@ -16,16 +16,15 @@ use bytes::Bytes;
 use futures::future::{BoxFuture, Shared};
 use futures::{FutureExt as _, TryStreamExt as _};
 use onsale_cluster::group::Group;
-use onsale_cluster::level::{self, Level};
 use onsale_cluster::machine::{ByteStream, Captured, Committed, Encode, Machine, MachineError};
-use onsale_cluster::map::sale_index;
-use onsale_cluster::types::{GroupId, Term};
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::audit_log::AuditLog;
 use onsale_domain::command::CommandKind;
-use onsale_domain::ids::SaleId;
-use onsale_proto::cluster::v1::Inventory;
-use onsale_proto::log::v1 as log;
+use onsale_domain::sale::audit_log::AuditLog;
+use onsale_log::peer::v1::Inventory;
+use onsale_log::v1 as log;
+use onsale_map::level::Level;
+use onsale_map::{GroupId, Term, level, sale_index};
 use prost::Message as _;
 use tokio::sync::{Mutex, oneshot};
 use xxhash_rust::xxh3::Xxh3;
@@ -352,7 +351,7 @@ impl GroupSales {
         let part = handle.loaded_part().await;
         let part = part.map_err(|_| MachineError::Stopped)?;
         if part.body.is_unused() {
-            if onsale_domain::Feature::PastPeriods.is_active_at(self.level.get()) {
+            if onsale_core::features::Feature::PastPeriods.is_active_at(self.level.get()) {
                 let has_records = handle.read(|sale| sale.has_financial_records());
                 if has_records.await.map_err(|_| MachineError::Stopped)? {
                     return Ok(());

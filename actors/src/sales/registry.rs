@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::GroupId;
 
 use crate::sale::SaleHandle;
 

@@ -7,10 +7,10 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
-use onsale_cluster::level::Level;
 use onsale_cluster::machine::{Captured, MachineError};
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::SaleId;
+use onsale_log::v1 as log;
+use onsale_map::level::Level;
 use prost::Message as _;
 use prost::encoding::{DecodeContext, decode_key, skip_field};
 
@@ -112,8 +112,11 @@ pub(super) fn bad_snapshot(reason: impl std::fmt::Display) -> MachineError {
 /// Encodes a sale in the format of the group's log level. An archived sale's bytes are copied without rebuilding it.
 pub(super) fn part_to_proto(part: &SalePart, level: Level) -> io::Result<log::SaleSnapshot> {
     let SalePart { sale, applied_index, creation, feed_marks, body } = part;
-    let feed_marks =
-        if onsale_domain::Feature::PartnerFeed.is_active_at(level) { feed_marks.to_words() } else { Vec::new() };
+    let feed_marks = if onsale_core::features::Feature::PartnerFeed.is_active_at(level) {
+        feed_marks.to_words()
+    } else {
+        Vec::new()
+    };
     let (state, frozen) = match body {
         StateImage::Live(image) => (image.state(), None),
         StateImage::Archived(archived) => {
@@ -154,8 +157,8 @@ fn part_from_proto(
     let live = snapshot.frozen.is_none().then_some(&sale);
     let archived = live.and_then(|sale| ArchivedSale::from_restored(sale, &snapshot, allowance, context));
     let log::SaleSnapshot { sale_id, applied_index, layout, contents: _, frozen, chapters: _, feed_marks } = snapshot;
-    let mut feed_marks = FeedMarks::from_words(&feed_marks)
-        .unwrap_or_else(|| FeedMarks::new(onsale_cluster::map::index_in_group(applied_index)));
+    let mut feed_marks =
+        FeedMarks::from_words(&feed_marks).unwrap_or_else(|| FeedMarks::new(onsale_map::index_in_group(applied_index)));
     if archived.is_some() {
         feed_marks.shrink_for_archive();
     }

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_cluster::Cluster;
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::GroupId;
 
 use super::Sales;
 use crate::sale::SaleHandle;

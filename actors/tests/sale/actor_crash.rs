@@ -13,8 +13,8 @@ use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::faults::Faults;
 use onsale_actors::sale::ReadFailure;
 use onsale_actors::{Config, SaleHandle};
-use onsale_domain::ids::{HoldId, IdempotencyKey, SaleId};
-use onsale_domain::rules::SaleRules;
+use onsale_core::ids::{HoldId, IdempotencyKey, SaleId};
+use onsale_core::rules::SaleRules;
 use onsale_domain::sale::HoldLookup;
 use tokio::time::Instant;
 

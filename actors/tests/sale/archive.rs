@@ -10,11 +10,12 @@ use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use onsale_actors::codec::answer::Answer;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{Config, SaleHandle};
-use onsale_cluster::level::{FIRST, HIGHEST, Level};
+use onsale_core::features::Feature;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
 use onsale_domain::command::Command;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::{Feature, Sale};
+use onsale_map::level::{FIRST, HIGHEST, Level};
 
 use crate::idle::visit;
 use crate::solo::{NOW_MS, TestNode, confirm, hold_one};

@@ -10,11 +10,11 @@ use onsale_actors::faults::Faults;
 use onsale_actors::sales::AuditScope;
 use onsale_actors::{Config, SaleHandle};
 use onsale_cluster::author::{self, Author};
-use onsale_domain::audit_log::DELETION;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::{Command, CommandKind, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::rules::SaleRules;
-use onsale_proto::log::v1::Byline;
+use onsale_domain::sale::audit_log::DELETION;
+use onsale_log::v1::Byline;
 use prost::Message as _;
 use tokio::time::Instant;
 

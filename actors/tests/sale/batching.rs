@@ -6,7 +6,7 @@ use std::time::Duration;
 use onsale_actors::faults::Faults;
 use onsale_actors::sale::Summary;
 use onsale_actors::{Config, SaleHandle};
-use onsale_domain::rules::SaleRules;
+use onsale_core::rules::SaleRules;
 
 use crate::solo::*;
 

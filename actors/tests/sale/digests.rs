@@ -4,10 +4,11 @@ use onsale_actors::Config;
 use onsale_actors::codec::answer::Answer;
 use onsale_actors::codec::snapshot;
 use onsale_actors::faults::Faults;
-use onsale_domain::command::{Command, HoldLine};
-use onsale_domain::ids::{HoldId, IdempotencyKey, SaleId, SeatRef};
-use onsale_domain::rules::SaleRules;
-use onsale_proto::log::v1 as log;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{HoldId, IdempotencyKey, SaleId, SeatRef};
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::Command;
+use onsale_log::v1 as log;
 use prost::Message as _;
 
 use crate::solo::*;
@@ -86,7 +87,7 @@ async fn frozen_replicas_agree_with_each_other_but_not_with_a_healthy_one() {
 
 /// Returns a node and a snapshot in the first format, in which every field is populated.
 async fn populated() -> (TestNode, log::GroupSnapshot) {
-    let node = TestNode::at_level(onsale_cluster::level::FIRST, Config::default()).await;
+    let node = TestNode::at_level(onsale_map::level::FIRST, Config::default()).await;
     let sale = node.open_sale(1, 3, &SaleRules::default()).await;
     for hold in 1..=6 {
         node.execute(&sale, hold_one(hold)).await;

@@ -6,11 +6,11 @@ use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::faults::Faults;
 use onsale_actors::sale::ReadFailure;
+use onsale_core::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SaleId, VisitorId};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, IdempotencyKey, OrderId, PartnerId, SaleId, VisitorId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::vault::Envelope;
+use onsale_domain::orders::vault::Envelope;
 
 use crate::solo::*;
 

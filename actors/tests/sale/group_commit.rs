@@ -5,8 +5,8 @@ use std::sync::atomic::Ordering::SeqCst;
 use futures::future::join_all;
 use onsale_actors::faults::Faults;
 use onsale_actors::{Config, SaleHandle};
+use onsale_core::ids::VisitorId;
 use onsale_domain::command::Command;
-use onsale_domain::ids::VisitorId;
 use tokio::time::{Duration, Instant, sleep};
 
 use crate::solo::*;

@@ -7,8 +7,8 @@ use std::time::Duration;
 use onsale_actors::Config;
 use onsale_actors::faults::Faults;
 use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::rules::SaleRules;
 use tokio::time::sleep;
 
 use crate::solo::*;

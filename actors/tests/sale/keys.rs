@@ -6,11 +6,11 @@ use bytes::Bytes;
 use onsale_actors::Config;
 use onsale_actors::codec::record::Records;
 use onsale_actors::faults::Faults;
+use onsale_core::ids::{HoldId, IdempotencyKey};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::ids::{HoldId, IdempotencyKey};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 use prost::Message as _;
 
 use crate::solo::*;
@@ -66,7 +66,7 @@ async fn retry_of_an_applied_command_succeeds_even_with_a_future_key() {
         }
         node.machine.deliver(committed).await.unwrap();
     }
-    let sale = node.sales.get(onsale_domain::ids::SaleId(1)).unwrap();
+    let sale = node.sales.get(onsale_core::ids::SaleId(1)).unwrap();
     assert_done(&node.execute_with_key(&sale, key, hold_one(1)).await);
     let other = node.execute_with_key(&sale, key_ahead(&node, 180_000), hold_one(2));
     assert_eq!(rejection(&other.await), Some(Rejection::KeyFromFuture));

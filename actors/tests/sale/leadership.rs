@@ -8,7 +8,7 @@ use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::faults::Faults;
 use onsale_cluster::group::Group as _;
-use onsale_domain::rules::SaleRules;
+use onsale_core::rules::SaleRules;
 
 use crate::solo::*;
 

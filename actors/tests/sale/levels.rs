@@ -10,15 +10,15 @@ use bytes::Bytes;
 use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::codec::document;
-use onsale_cluster::level::{FIRST, SERVED};
 use onsale_cluster::machine::MachineError;
-use onsale_domain::PriceList;
+use onsale_core::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::orders::PriceList;
+use onsale_core::price::{List, ShortString};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::price::{List, ShortString};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::level::{FIRST, SERVED};
 use prost::Message as _;
 use tokio::time::Instant;
 
@@ -270,7 +270,8 @@ async fn a_stadium_is_blocked_in_one_call_and_a_retry_gets_the_same_answer() {
 
 #[tokio::test]
 async fn voucher_with_a_balance_prevents_deletion() {
-    use onsale_domain::command::{Service, Transfer};
+    use onsale_domain::command::Service;
+    use onsale_domain::payments::slow::Transfer;
     let node = TestNode::at_level(FIRST, Config::default()).await;
     let sale = node.announce_sale(1, 1, &SaleRules::default()).await;
     raise_log_level(&node).await;

@@ -14,13 +14,13 @@ use std::time::Duration;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::moves::{ClusterAccess as _, MoveFailure};
 use onsale_actors::sale::{ReadFailure, WatchFailure};
-use onsale_cluster::map::{MapRejection, MoveStage};
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::HoldId;
 use onsale_domain::command::Command;
-use onsale_domain::ids::HoldId;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::{FenceSale, MoveStep, RemoveSale};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::{FenceSale, MoveStep, RemoveSale};
+use onsale_map::{MapRejection, MoveStage};
 use tokio::time::sleep;
 
 use self::harness::{MoveFixture, POISON, SALE};
@@ -221,7 +221,7 @@ async fn rewrite_keeps_every_hold_and_one_that_fails_changes_nothing() {
     assert!(matches!(failed.await, Err(MoveFailure::Undone(reason)) if reason == "it does not fit"));
     assert_eq!(fixture.wait_for_move().await.group(), 1);
 
-    let rewrite = |image: &onsale_domain::SaleImage| {
+    let rewrite = |image: &onsale_domain::sale::SaleImage| {
         let mut state = image.state();
         state.note = "rewritten".into();
         Ok(onsale_domain::Sale::restore(state).unwrap())

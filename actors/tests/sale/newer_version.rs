@@ -6,10 +6,10 @@ use bytes::Bytes;
 use onsale_actors::Config;
 use onsale_actors::faults::Faults;
 use onsale_cluster::machine::{Committed, MachineError};
+use onsale_core::ids::{HoldId, SaleId};
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::{Command, CommandKind};
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::rules::SaleRules;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 use prost::Message as _;
 
 use crate::solo::*;

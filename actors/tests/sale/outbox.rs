@@ -7,10 +7,10 @@ use std::time::Duration;
 use onsale_actors::faults::Faults;
 use onsale_actors::outbox_worker::{DeliveryRound, Destinations};
 use onsale_actors::{Config, SaleHandle};
-use onsale_domain::after_sale::OutboxCursor;
-use onsale_domain::command::{Delivery, Service};
-use onsale_domain::policy::Policy;
-use onsale_domain::rules::SaleRules;
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::Service;
+use onsale_domain::event::policy::Policy;
+use onsale_domain::orders::outbox::{Delivery, OutboxCursor};
 use tokio::time::{Instant, advance, sleep};
 
 use crate::solo::*;

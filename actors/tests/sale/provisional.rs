@@ -2,10 +2,10 @@
 
 use onsale_actors::Config;
 use onsale_actors::faults::Faults;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Service;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::schedule::Schedule;
+use onsale_domain::event::schedule::Schedule;
 
 use crate::solo::*;
 

@@ -17,7 +17,7 @@ macro_rules! at_both_levels {
 
             #[test]
             fn protocol() {
-                super::$test(onsale_domain::Feature::Protocol.level());
+                super::$test(onsale_core::features::Feature::Protocol.level());
             }
         }
     )*};
@@ -30,15 +30,21 @@ mod returns;
 mod simulation;
 mod upgrade;
 
-use onsale_domain::check_in::Scan;
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::check_in::Scan;
+use onsale_core::features::Feature;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use onsale_domain::order::OrderState::{Cancelled, Paid};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::{DECIDE_WITHIN_MS, PINNED_MS, Refusal, SeasonStatus, StepReply};
-use onsale_domain::{Feature, Sale, TicketNumber};
+use onsale_domain::orders::season_part::SeasonStatus;
+use onsale_domain::packages::seasons::StepReply;
+use onsale_domain::protocol::Refusal;
+use onsale_domain::replay::seasons::DECIDE_WITHIN_MS;
 
 use self::simulation::{
     CRASHES, Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, START_MS, Simulation, TTL_MS, buy, payment,
@@ -342,7 +348,7 @@ fn the_hash_covers_season_tickets_and_a_pin_without_its_record_is_not_restored()
     state.seasons.clear();
     assert_ne!(state.hash(), sim.sales[0].full_hash());
     let error = Sale::restore(state).err();
-    assert_eq!(error, Some(onsale_domain::state::StateError::Seasons));
+    assert_eq!(error, Some(onsale_domain::sale::state::StateError::Seasons));
 }
 
 at_both_levels! {

@@ -8,12 +8,13 @@ use onsale_actors::Config;
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::faults::Faults;
 use onsale_cluster::machine::Committed;
-use onsale_domain::command::{Command, PaymentReference};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::Command;
 use onsale_domain::sale::HoldLookup;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 use prost::Message as _;
 use tokio::time::Instant;
 

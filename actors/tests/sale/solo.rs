@@ -15,15 +15,17 @@ use onsale_actors::faults::Faults;
 use onsale_actors::metrics::SaleMetrics;
 use onsale_actors::{Config, SaleHandle, SaleMachines, Sales};
 use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
-use onsale_cluster::level::{self, Level};
 use onsale_cluster::machine::{Committed, Machine, Machines};
-use onsale_cluster::types::{GroupId, Term};
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_proto::log::v1::GroupSnapshot;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::command::{Command, Request};
+use onsale_log::v1::GroupSnapshot;
+use onsale_map::level::Level;
+use onsale_map::{GroupId, Term, level};
 use prost::Message as _;
 use tokio::sync::{mpsc, watch};
 use tokio::time::Instant;
@@ -251,8 +253,10 @@ impl TestNode {
 
     /// Sells a priced ticket, which creates a ledger posting.
     pub async fn sell_at_a_price(&self, sale: &SaleHandle, hold: u128) {
-        let prices =
-            onsale_domain::PriceList { list: onsale_domain::price::List::plain(&[1_000; 4]), source: String::new() };
+        let prices = onsale_core::orders::PriceList {
+            list: onsale_core::price::List::plain(&[1_000; 4]),
+            source: String::new(),
+        };
         for command in [Command::SetPrices(prices.into()), hold_one(hold), confirm(hold)] {
             assert_done(&self.execute(sale, command).await);
         }

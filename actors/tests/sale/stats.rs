@@ -2,7 +2,7 @@
 
 use onsale_actors::Config;
 use onsale_actors::faults::Faults;
-use onsale_domain::rules::SaleRules;
+use onsale_core::rules::SaleRules;
 
 use crate::solo::{NOW_MS, TestNode, hold_one};
 

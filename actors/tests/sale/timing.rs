@@ -8,12 +8,12 @@ use std::time::Duration;
 
 use onsale_actors::faults::Faults;
 use onsale_actors::{Config, SaleHandle};
+use onsale_core::ids::VisitorId;
+use onsale_core::rules::SaleRules;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
 use onsale_domain::command::Command;
-use onsale_domain::ids::VisitorId;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan};
 use tokio::time::sleep;
 
 use crate::solo::*;

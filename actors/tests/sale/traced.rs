@@ -8,7 +8,7 @@ use onsale_actors::calls::Calls;
 use onsale_actors::codec::answer::Answer;
 use onsale_actors::faults::Faults;
 use onsale_actors::trace::{CallTrace, Context, Stage};
-use onsale_domain::rules::SaleRules;
+use onsale_core::rules::SaleRules;
 use tokio::time::Instant;
 
 use crate::solo::*;

@@ -4,8 +4,8 @@ use onsale_actors::Config;
 use onsale_actors::faults::Faults;
 use onsale_actors::feed::FeedItem;
 use onsale_actors::sale::WatchFailure;
-use onsale_domain::ids::Revision;
-use onsale_domain::rules::SaleRules;
+use onsale_core::ids::Revision;
+use onsale_core::rules::SaleRules;
 
 use crate::solo::*;
 

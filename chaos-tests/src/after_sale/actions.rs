@@ -4,14 +4,16 @@
 
 use std::sync::Arc;
 
-use onsale_domain::Feature;
-use onsale_domain::after_sale::Deal;
-use onsale_domain::check_in::Scan;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Service, Transfer,
-};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::SeatRun;
+use onsale_core::check_in::Scan;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRun;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::payments::slow::Transfer;
 use rand::RngExt as _;
 
 use super::{ModelTicket, Simulation, provider};

@@ -3,13 +3,15 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::Feature;
-use onsale_domain::after_sale::FundSource;
-use onsale_domain::command::{Command, PaymentNote, PaymentReference, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::price::ShortString;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::orders::PaymentTask;
+use onsale_domain::payments::PaymentNote;
+use onsale_domain::sale::after_sale::FundSource;
 use onsale_payments::sandbox::{Refund, RefundState};
 use rand::RngExt as _;
 

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::Feature;
-use onsale_domain::ledger::Account;
-use onsale_domain::sale::RevenueItem::{self, *};
-use onsale_domain::sale::partner_money::{AddItem, PartnerItem};
+use onsale_core::features::Feature;
+use onsale_domain::money::RevenueItem;
+use onsale_domain::money::RevenueItem::*;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::money::partner_money::{AddItem, PartnerItem};
 
 use super::Simulation;
 

@@ -3,9 +3,9 @@
 //! A parameter named `at` is an index into the model's list of tickets, and `place` is a ticket's position in its
 //! order. A *leased* order holds the seats that a box office sells offline.
 
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
 use onsale_domain::command::Service;
-use onsale_domain::ids::OrderId;
 use rand::RngExt as _;
 
 use super::Simulation;

@@ -1,7 +1,7 @@
 //! The deliberate bugs in sales, payments and after-sale commands, which the domain simulations must detect. Bugs in
 //! waiting rooms need a cluster, and are in `layer2`.
 
-use onsale_domain::bugs::{Bug, plant};
+use onsale_core::bugs::{Bug, plant};
 
 use crate::bugs::{BugState, Case};
 use crate::layer1::run::run;

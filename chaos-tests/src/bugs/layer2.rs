@@ -13,7 +13,7 @@ use std::time::{Duration, Instant};
 use onsale_actors::bugs::Bug as Actors;
 use onsale_auth::bugs::Bug as Gateway;
 use onsale_cluster::bugs::Bug as Replication;
-use onsale_domain::bugs::Bug as Domain;
+use onsale_core::bugs::Bug as Domain;
 
 use crate::bugs::{BugState, Case};
 use crate::sim::fault::Kind;
@@ -74,7 +74,7 @@ impl Bug {
 
     fn plant(self) {
         match self {
-            Bug::Domain(bug) => onsale_domain::bugs::plant(Some(bug)),
+            Bug::Domain(bug) => onsale_core::bugs::plant(Some(bug)),
             Bug::Replication(bug) => onsale_cluster::bugs::plant(Some(bug)),
             Bug::Actors(bug) => onsale_actors::bugs::plant(Some(bug)),
             Bug::Gateway(bug) => onsale_auth::bugs::plant(Some(bug)),

@@ -8,7 +8,7 @@ use onsale_api::requests::{
     SearchQuery, SeatList, TicketCode, Transfer, Trust,
 };
 use onsale_api::timestamp;
-use onsale_domain::ids::IdempotencyKey;
+use onsale_core::ids::IdempotencyKey;
 use onsale_proto::channel::v1::SeatMap;
 use serde::Deserialize;
 
@@ -95,6 +95,7 @@ pub const BODIES: &[&str] = &[
     "MembershipTerms",
     "VoidTickets",
     "LockRollout",
+    "BindAccounts",
 ];
 
 /// The first byte selects the request type. The unnamed entry in `BODIES` stands for plain text values.
@@ -282,14 +283,15 @@ pub fn run(data: &[u8]) {
         77 => check(read(&body), check_membership),
         78 => check(read::<requests::VoidTickets>(&body), |_| Ok(())),
         79 => check(read::<requests::LockRollout>(&body), |_| Ok(())),
+        81 => check(read::<requests::BindAccounts>(&body), |_| Ok(())),
         _ => check_text(&body),
     }
 }
 
 fn check_shared_limits(request: onsale_api::shared_codes::ShareCodes) -> Result<(), Problem> {
     let (kind, id) = requests::code_target(&request.rule, &request.ticket_type)?;
-    let mut terms = onsale_domain::shared_codes::Terms {
-        target: onsale_domain::promo_codes::Target::new(kind, id),
+    let mut terms = onsale_core::promo_codes::shared::Terms {
+        target: onsale_core::promo_codes::Target::new(kind, id),
         series: None,
         uses: None,
         uses_per_code: None,

@@ -2,9 +2,9 @@
 //! gateway's header scan and a partner's client.
 
 use onsale_actors::codec::answer::{self, Answer, DecidedAt};
-use onsale_domain::ids::Revision;
-use onsale_domain::outcome::{Done, SeatRun, SeatRuns};
-use onsale_domain::rejection::{Packed, Rejection};
+use onsale_core::ids::Revision;
+use onsale_core::outcome::{Done, SeatRun, SeatRuns};
+use onsale_core::rejection::{Packed, Rejection};
 use onsale_engine::answers::iter_packed;
 use onsale_proto::channel::v1::FailureReason;
 use onsale_tools::load::packed::{Answers, Outcome};

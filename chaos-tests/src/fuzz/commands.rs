@@ -3,14 +3,15 @@
 
 use onsale_actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body};
 use onsale_actors::codec::record::{self, Records};
+use onsale_domain::Sale;
 use onsale_domain::command::{CommandKind, Request};
-use onsale_domain::{Sale, invariants};
+use onsale_domain::sale::invariants;
 
 use super::samples::{self, START_MS};
 
 /// The input is a sequence of records, as in a log entry.
 pub fn run(data: &[u8]) {
-    let mut sale = samples::sale(onsale_domain::sale::FIRST_LEVEL);
+    let mut sale = samples::sale(onsale_core::bounds::FIRST_LEVEL);
     let mut replica = sale.clone();
     let mut scratch = Scratch::default();
     for (at, record) in (0..).zip(Records::new(data)) {

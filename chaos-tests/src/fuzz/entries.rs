@@ -4,10 +4,11 @@
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::Records;
 use onsale_actors::codec::{document, rules, venue};
-use onsale_cluster::map::Map;
-use onsale_domain::{Sale, invariants};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_domain::Sale;
+use onsale_domain::sale::invariants;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_map::Map;
 use prost::Message;
 
 use super::commands::assert_restores;
@@ -69,7 +70,7 @@ fn check_create_sale(create: &log::CreateSale) {
     assert_eq!(decoded.as_ref(), Some(&plan));
     let decoded = rules::from_proto(&rules::to_proto(&sale_rules));
     assert_eq!(decoded.as_ref(), Some(&sale_rules));
-    if let Ok(sale) = Sale::new(&plan, sale_rules, create.hash_seed, onsale_domain::sale::FIRST_LEVEL) {
+    if let Ok(sale) = Sale::new(&plan, sale_rules, create.hash_seed, onsale_core::bounds::FIRST_LEVEL) {
         assert_eq!(invariants::check(&sale), []);
         assert_restores(&sale);
     }

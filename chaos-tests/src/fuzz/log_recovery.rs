@@ -15,7 +15,8 @@ use futures::future::BoxFuture;
 use onsale_cluster::components::{Halt, WorkerSpawner};
 use onsale_cluster::disk::memory::MemoryDisk;
 use onsale_cluster::log::{Config, Log, LogMetrics};
-use onsale_cluster::types::{Entry, GroupId};
+use onsale_cluster::types::Entry;
+use onsale_map::GroupId;
 
 use super::drive::from_hex;
 use super::reader::Reader;

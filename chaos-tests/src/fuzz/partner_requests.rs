@@ -5,8 +5,8 @@ use std::fmt::Debug;
 
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
+use onsale_core::ids::{ChannelId, PartnerId};
 use onsale_domain::command::{CallerKind, Request, Retry};
-use onsale_domain::ids::{ChannelId, PartnerId};
 use onsale_grpc::records::{CallerIdentity, ToRecord};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;

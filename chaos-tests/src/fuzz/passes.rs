@@ -10,8 +10,8 @@ use ed25519_dalek::{Signer as _, SigningKey};
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{Claims, PASS_LEN_MAX, PassKey, PassKeys, Purpose, Trust, check, sign};
 use onsale_auth::token::read_token;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
-use onsale_domain::waiting_room::Token;
+use onsale_core::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+use onsale_core::waiting_room::Token;
 use serde_json::Value;
 
 const EVENT: SaleId = SaleId(4_711);

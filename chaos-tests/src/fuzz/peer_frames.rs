@@ -7,9 +7,9 @@ use std::fmt::Debug;
 
 use onsale_actors::codec::record::Records;
 use onsale_cluster::intake;
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::{lane_request, lane_response, log_entry};
-use onsale_proto::log::v1 as log;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::{lane_request, lane_response, log_entry};
+use onsale_log::v1 as log;
 use prost::Message;
 
 use super::partner_requests::tagged;

@@ -3,8 +3,9 @@
 
 use std::fmt::Write as _;
 
-use onsale_domain::rules::SaleRules;
-use onsale_domain::{Sale, invariants};
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::sale::invariants;
 use onsale_plan::{self, Imported, Options, PlanError};
 
 const SEATS_MAX: u32 = 2_000;
@@ -40,7 +41,8 @@ fn assert_valid(imported: &Imported) {
     for seat in &imported.blocked {
         assert!(usize::from(seat.section) < sections);
     }
-    if let Ok(sale) = Sale::new(&imported.venue, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL) {
+    if let Ok(sale) = Sale::new(&imported.venue, SaleRules::default(), 1, onsale_core::features::Feature::HIGHEST_LEVEL)
+    {
         assert_eq!(invariants::check(&sale), []);
     }
     let (etag, packed) = onsale_plan::layout_bytes(&imported.seat_map).expect("in memory");

@@ -4,8 +4,8 @@
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::snapshot::{SnapshotDecodeError, restore, to_proto};
-use onsale_domain::invariants;
-use onsale_proto::log::v1 as log;
+use onsale_domain::sale::invariants;
+use onsale_log::v1 as log;
 use prost::Message;
 
 use super::commands::{apply_to_both, assert_restores};
@@ -56,5 +56,5 @@ pub fn corpus() -> Vec<Vec<u8>> {
         input.extend(samples::records());
         input
     };
-    vec![input(&samples::sale(onsale_domain::sale::FIRST_LEVEL)), input(&samples::sale_with_orders())]
+    vec![input(&samples::sale(onsale_core::bounds::FIRST_LEVEL)), input(&samples::sale_with_orders())]
 }

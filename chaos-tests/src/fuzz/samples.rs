@@ -2,18 +2,20 @@
 
 use std::sync::LazyLock;
 
-use onsale_domain::command::{
-    CategoryChoice, Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request, Retry, SetRoom,
-};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan, Token};
-use onsale_domain::{Money, Sale};
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef, VisitorId};
+use onsale_core::orders::Money;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, CommandKind, Request, Retry};
+use onsale_domain::holds::room::SetRoom;
 
 use crate::layer1::prices;
 
@@ -157,7 +159,7 @@ fn samples_of_kind(kind: CommandKind) -> Vec<(u8, Command<'static>)> {
             (31, hold_with_options()),
         ],
         CommandKind::ChangeHold => {
-            let change = onsale_domain::command::ChangeHold {
+            let change = onsale_domain::holds::ChangeHold {
                 hold: HoldId(2),
                 lines: &[HoldLine::Seats { count: 1 }],
                 seats: const { &[seat(9)] },
@@ -326,7 +328,7 @@ pub fn records() -> Vec<u8> {
 
 /// Returns the sale after the first twelve sample commands, when it has holds and orders.
 pub(crate) fn sale_with_orders() -> Sale {
-    let mut sale = sale(onsale_domain::sale::FIRST_LEVEL);
+    let mut sale = sale(onsale_core::bounds::FIRST_LEVEL);
     let mut remaining = 12;
     commands(&mut |request| {
         if remaining > 0 {

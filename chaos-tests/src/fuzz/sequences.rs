@@ -1,10 +1,10 @@
 //! Fuzzes sequences of commands, leader changes, crashes and snapshots in a small venue. Every response must match the
 //! reference model in `layer1`, and replicas must never diverge.
 
-use onsale_domain::command::{CategoryChoice, HoldLine};
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_core::hold_request::{CategoryChoice, HoldLine};
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::venue::{SectionPlan, Venue};
 use rand::SeedableRng as _;
 
 use super::reader::Reader;

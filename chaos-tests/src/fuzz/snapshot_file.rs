@@ -4,13 +4,12 @@
 use std::ops::Range;
 
 use onsale_cluster::intake;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
 use prost::Message;
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::reader::Reader;
-use super::sale_snapshot;
-use super::samples;
+use super::{sale_snapshot, samples};
 
 /// The length of the fixed header in `onsale_cluster::snapshot::format`.
 const HEADER: usize = 46;
@@ -67,16 +66,12 @@ fn repair_checksums(file: &mut [u8]) {
 /// Builds a snapshot file. This is an independent implementation of the documented format.
 fn build_file(state: &[u8], state_len: u64) -> Vec<u8> {
     let compressed = zstd::bulk::compress(state, 1).unwrap_or_default();
-    let meta = onsale_proto::cluster::v1::SnapshotHeader {
-        last_log_id: Some(onsale_proto::cluster::v1::LogId { term: 2, index: 9 }),
-        membership: Some(onsale_proto::cluster::v1::Membership {
+    let meta = onsale_log::peer::v1::SnapshotHeader {
+        last_log_id: Some(onsale_log::peer::v1::LogId { term: 2, index: 9 }),
+        membership: Some(onsale_log::peer::v1::Membership {
             log_id: None,
-            configs: vec![onsale_proto::cluster::v1::VoterSet { node_ids: vec![1] }],
-            members: vec![onsale_proto::cluster::v1::Member {
-                node_id: 1,
-                peer_address: "a:1".to_owned(),
-                incarnation: 7,
-            }],
+            configs: vec![onsale_log::peer::v1::VoterSet { node_ids: vec![1] }],
+            members: vec![onsale_log::peer::v1::Member { node_id: 1, peer_address: "a:1".to_owned(), incarnation: 7 }],
         }),
         ..Default::default()
     }

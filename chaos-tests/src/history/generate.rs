@@ -3,12 +3,15 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::hold_request::{CategoryChoice, HoldLine};
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::SectionPlanes;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::outcome::{self, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{SectionPlanes, command::CategoryChoice, command::HoldLine, ids::SeatRef};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::history::record::{
@@ -86,8 +89,8 @@ pub fn generate(options: &Options) -> Vec<Record> {
         hold_lifetime_max_ms: options.hold_ttl_ms.saturating_mul(4),
         ..SaleRules::default()
     };
-    let sale =
-        Sale::new(&venue, rules, options.seed, onsale_domain::Feature::HIGHEST_LEVEL).expect("the venue is valid");
+    let sale = Sale::new(&venue, rules, options.seed, onsale_core::features::Feature::HIGHEST_LEVEL)
+        .expect("the venue is valid");
     let mut generator = Generator {
         options: *options,
         rng: Rng::seed_from_u64(options.seed),
@@ -339,7 +342,7 @@ impl Generator {
         });
         let orders = self.sale.orders().map(|order| FinalOrder {
             order: Id(order.id.0),
-            paid: order.state == onsale_domain::order::OrderState::Paid,
+            paid: order.state == onsale_core::order::OrderState::Paid,
             runs: runs(&order.seats),
         });
         Final {

@@ -5,9 +5,9 @@
 
 mod holds;
 
-use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_core::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection;
+use onsale_core::venue::{SectionPlan, Venue};
 use rand::RngExt as _;
 
 use crate::layer1::Rng;

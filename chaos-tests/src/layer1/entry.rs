@@ -2,10 +2,12 @@
 
 use std::fmt;
 
-use onsale_domain::command::{Command, CommandKind, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::rules::SaleRules;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::outcome::SeatRuns;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::{Command, CommandKind, Request};
 
 use super::prices;
 

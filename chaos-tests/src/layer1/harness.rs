@@ -7,14 +7,15 @@ mod check;
 
 use std::collections::HashMap;
 
+use onsale_core::change::Change;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::HoldId;
+use onsale_core::outcome::{Outcome, SeatRuns};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::command::{Command, HoldLine, PlaceHold, Request};
-use onsale_domain::ids::HoldId;
-use onsale_domain::invariants;
-use onsale_domain::outcome::{Outcome, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::state::SaleState;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::sale::invariants;
+use onsale_domain::sale::state::SaleState;
 
 use crate::layer1::entry::{Action, Call, LogEntry};
 use crate::layer1::plan::Plan;

@@ -3,11 +3,11 @@
 //! This is swarm testing: each fault is disabled in about half of the seeds, and has a random rate in the others, so
 //! that no fault can mask a bug that appears only without it.
 
-use onsale_domain::Feature;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::sale::FIRST_LEVEL;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::features::Feature;
+use onsale_core::ids::ChannelId;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::layer1::Rng;

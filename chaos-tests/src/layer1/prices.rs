@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use onsale_domain::PriceList;
-use onsale_domain::price::{Audience, Kind, Limits, List, Rule, Terms};
+use onsale_core::orders::PriceList;
+use onsale_core::price::{Audience, Kind, Limits, List, Rule, Terms};
 
 /// Returns a price list with `categories` categories. Each `number` gives a different list.
 pub fn list(number: u8, categories: u16) -> Arc<PriceList> {

@@ -14,12 +14,12 @@ mod seating;
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use onsale_domain::Feature;
-use onsale_domain::ids::{Revision, SeatRef};
-use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::Venue;
+use onsale_core::features::Feature;
+use onsale_core::ids::{Revision, SeatRef};
+use onsale_core::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::Venue;
 
 use crate::layer1::entry::{Action, Call, LogEntry};
 pub(crate) use crate::layer1::reference::keys::COMMANDS_MAX;

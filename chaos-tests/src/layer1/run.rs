@@ -2,8 +2,8 @@
 
 use std::panic::{AssertUnwindSafe, catch_unwind};
 
+use onsale_core::outcome::Outcome;
 use onsale_domain::command::CommandKind;
-use onsale_domain::outcome::Outcome;
 use rand::{RngExt as _, SeedableRng as _};
 
 use crate::layer1::Rng;

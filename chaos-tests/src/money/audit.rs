@@ -5,9 +5,9 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::ids::OrderId;
-use onsale_domain::order::OrderState;
-use onsale_domain::{ChargeDisposition, DisputeStage, Money, Payment};
+use onsale_core::ids::OrderId;
+use onsale_core::order::OrderState;
+use onsale_core::orders::{ChargeDisposition, DisputeStage, Money, Payment};
 
 use super::provider::ChargeKey;
 use super::{PARTNER_PAYMENT, PROVIDERS, Simulation, Violation};

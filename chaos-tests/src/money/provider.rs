@@ -3,10 +3,10 @@
 //! A *fact* is one command that reports part of a record to the sale. An *outside* refund is one that the sale did not
 //! request. A *stopped* refund was refused permanently, and waits for staff.
 
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_domain::orders::PaymentTask;
 use onsale_payments::sandbox::{Refund, RefundState};
 use rand::RngExt as _;
 

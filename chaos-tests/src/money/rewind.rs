@@ -1,16 +1,17 @@
 //! Loses the end of the sale's log while payments, refunds and disputes are in flight, and repairs that with the node's
 //! own comparison. In the end, every buyer must have tickets or their money, and never both.
 
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Payment;
+use onsale_domain::Sale;
 use onsale_domain::command::Command;
-use onsale_domain::exchange::queries::EventQuery as _;
-use onsale_domain::ids::OrderId;
-use onsale_domain::payment_records::GetPaymentRecords;
-use onsale_domain::{Payment, Sale};
+use onsale_domain::event::queries::EventQuery as _;
+use onsale_domain::reconciliation::payment_records::GetPaymentRecords;
 use onsale_engine::providers::comparison::Gap;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
+use onsale_log::v1::ProviderFindingKind;
 use onsale_payments::PaymentId;
 use onsale_payments::sandbox::PaymentStatus;
-use onsale_proto::log::v1::ProviderFindingKind;
 use rand::RngExt as _;
 
 use super::provider::{ChargeKey, charge_name};

@@ -2,10 +2,11 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, PaymentNote, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::policy::{BankTransferPolicy, Policy};
-use onsale_domain::{ChargeName, Money, Payment};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, Money, Payment};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::policy::{BankTransferPolicy, Policy};
+use onsale_domain::payments::PaymentNote;
 use rand::RngExt as _;
 
 use super::{PROVIDERS, Simulation, Violation, reference, short_string};

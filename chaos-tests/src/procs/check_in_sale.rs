@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::future::join;
-use onsale_domain::TicketNumber;
+use onsale_core::ticket::TicketNumber;
 use onsale_tools::load::counter::TicketClient;
 use onsale_tools::load::venue;
 use onsale_tools::local::api::{Api, NewEvent, run_blocking};

@@ -8,7 +8,7 @@ use std::process::{Command, ExitStatus};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use onsale_cluster::level;
+use onsale_map::level;
 use onsale_server::config::{Config, Founder};
 use onsale_tools::local::api::{self, Api};
 use onsale_tools::local::ports;

@@ -7,11 +7,11 @@ use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
 
 use onsale_actors::codec::snapshot;
-use onsale_domain::SectionPlanes;
-use onsale_domain::order::OrderState;
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::state::SaleState;
-use onsale_proto::log::v1::SaleSnapshot;
+use onsale_core::order::OrderState;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::seating::SectionPlanes;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1::SaleSnapshot;
 use onsale_tools::audit::{self, ConfirmedOrder, OrderView, Promise, Replica};
 use onsale_tools::load;
 use prost::Message as _;
@@ -148,7 +148,7 @@ fn dump_replicas(harness: &Harness, event: u64) -> Result<Vec<ReplicaDump>, BoxE
         let contents = decoded.contents.ok_or_else(|| box_error("an empty snapshot"))?;
         // Restoring also verifies the hash of the full state.
         let sale = snapshot::restore(&contents)?;
-        let errors = onsale_domain::invariants::check(&sale);
+        let errors = onsale_domain::sale::invariants::check(&sale);
         dumps.push(ReplicaDump {
             replica,
             index: decoded.applied_index,

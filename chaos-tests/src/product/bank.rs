@@ -1,10 +1,13 @@
 //! Writes credits and reversals to the organiser's bank book, and checks that each reaches its order once.
 
-use onsale_domain::after_sale::FundSource;
-use onsale_domain::command::{Command, PaymentNote, Service};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::organiser::bank::{Booking, Reason, Share, Status, Transfer};
-use onsale_domain::{Money, Sale};
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::Money;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::payments::PaymentNote;
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::{Booking, Reason, Share, Status};
+use onsale_domain::sale::after_sale::FundSource;
 
 use super::Actors;
 use super::draw::Draw;

@@ -3,14 +3,14 @@
 use std::collections::BTreeSet;
 use std::convert::Infallible;
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::{Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::organiser::customers::consents::Source;
-use onsale_domain::organiser::customers::tags::{Tag, TagChange};
-use onsale_domain::organiser::customers::{Customer, FindCustomers, GetChecksums, Key, Lookup, updates};
-use onsale_domain::organiser::{Organiser, Query as _};
-use onsale_domain::vault::Envelope;
+use onsale_domain::customers::consents::Source;
+use onsale_domain::customers::tags::{Tag, TagChange};
+use onsale_domain::customers::{Customer, FindCustomers, GetChecksums, Key, Lookup, updates};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::organiser::{Organiser, Query as _};
 
 use super::draw::Draw;
 use super::{Actors, fixture};

@@ -6,15 +6,20 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_actors::codec::record;
-use onsale_domain::command::{Command, CounterCart, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId, SeatRef};
-use onsale_domain::order::OrderState;
-use onsale_domain::organiser::Organiser;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::price::{PurchaseOptions, ShortString};
-use onsale_domain::till::{Method, Tender};
-use onsale_domain::vault::{Envelope, Tags};
-use onsale_domain::{ChargeName, Money, Sale, Ticket};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId, SeatRef};
+use onsale_core::order::OrderState;
+use onsale_core::orders::{ChargeName, Money};
+use onsale_core::outcome::SeatRun;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString};
+use onsale_core::ticket::Ticket;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::orders::till::{Method, Tender};
+use onsale_domain::orders::vault::{Envelope, Tags};
+use onsale_domain::sale::organiser::Organiser;
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::Actors;
@@ -86,8 +91,8 @@ impl<'a> Draw<'a> {
         (command.level() <= self.sale.level()).then(|| {
             let key = self.id();
             let has_reference = (key as u64).is_multiple_of(3)
-                && self.sale.has(onsale_domain::Feature::PartnerReferences)
-                && onsale_domain::references::applies_to(&command);
+                && self.sale.has(onsale_core::features::Feature::PartnerReferences)
+                && onsale_domain::sale::references::applies_to(&command);
             let mut bytes = encode(key, command);
             if has_reference {
                 let referenced = record::with_reference(&bytes, &key.to_string());

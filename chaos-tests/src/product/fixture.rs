@@ -3,14 +3,17 @@
 use std::sync::{Arc, LazyLock};
 
 use bytes::Bytes;
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::policy::{GroupBuyingPolicy, Policy, RefundTier, ReturnPolicy, Seller, SellerKind, TransferPolicy};
-use onsale_domain::promo_codes::{Target, TargetKind};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::shared_codes::Terms;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{PriceList, Sale};
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_core::orders::PriceList;
+use onsale_core::outcome::SeatRun;
+use onsale_core::promo_codes::shared::Terms;
+use onsale_core::promo_codes::{Target, TargetKind};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::event::policy::{
+    GroupBuyingPolicy, Policy, RefundTier, ReturnPolicy, Seller, SellerKind, TransferPolicy,
+};
 use onsale_proto::channel::v1 as pb;
 
 pub use crate::fuzz::samples::START_MS;
@@ -121,7 +124,11 @@ pub fn policy(refund_percent: u32) -> Arc<Policy> {
         }),
         transfer: TransferPolicy::Free,
         sellers: vec![Seller { partner: PARTNER, kind: SellerKind::PointOfSale, share_ppm: 50_000, per_ticket: 0 }],
-        referrals: vec![onsale_domain::policy::Referral { code: "radio".into(), partner: PARTNER, share_ppm: 20_000 }],
+        referrals: vec![onsale_domain::event::policy::Referral {
+            code: "radio".into(),
+            partner: PARTNER,
+            share_ppm: 20_000,
+        }],
         destinations: vec![DESTINATION.into()],
         remind_at_ms: STARTS_MS - 2,
         opens_at_ms: STARTS_MS - 1,
@@ -135,7 +142,7 @@ pub(crate) fn policy_of(event: SaleId, refund_percent: u32) -> Arc<Policy> {
     let mut policy = Arc::unwrap_or_clone(policy(refund_percent));
     if event == DATES[2] {
         let (section, with) = (ADD_ON, Vec::new());
-        policy.inventory.additions = vec![onsale_domain::inventory::AddOn { section, with }];
+        policy.inventory.additions = vec![onsale_core::inventory::AddOn { section, with }];
     }
     Arc::new(policy)
 }

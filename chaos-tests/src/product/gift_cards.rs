@@ -3,13 +3,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, MakeDeal, Payer, Service, Transfer};
-use onsale_domain::gift_cards::{CardKey, CardView, EntryKind, Issue, ListCards};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use onsale_domain::organiser::Query as _;
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::{Money, PriceList, Sale};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_core::orders::{Deal, Money, PriceList};
+use onsale_core::price::PurchaseOptions;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::money::gift_cards::{CardKey, CardView, EntryKind, Issue, ListCards};
+use onsale_domain::payments::slow::Transfer;
+use onsale_domain::sale::organiser::Query as _;
 
 use super::draw::{Draw, provider, reference};
 use super::fixture::{self, DATES};

@@ -2,10 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::{OrderId, SeatRef};
-use onsale_domain::plan::SectionStatus;
-use onsale_domain::venue::SectionPlan;
-use onsale_domain::{Sale, Ticket};
+use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::ticket::Ticket;
+use onsale_core::venue::SectionPlan;
+use onsale_domain::Sale;
+use onsale_domain::event::sections::SectionStatus;
 
 fn tickets(sale: &Sale) -> impl Iterator<Item = Ticket> {
     let orders = (0..sale.orders_placed()).filter_map(|it| sale.nth_order(it));

@@ -3,14 +3,13 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
-use onsale_domain::after_sale::Invoice;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::invoicing::{Document, Filed, balance};
-use onsale_domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, PAGE_MAX, Record};
-use onsale_domain::organiser::{Organiser, Query as _};
-use onsale_domain::vault::Envelope;
+use onsale_domain::money::invoicing::archive::{Filing, GetInvoices, ListInvoices, PAGE_MAX, Record};
+use onsale_domain::money::invoicing::{Document, Filed, Invoice, balance};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::organiser::{Organiser, Query as _};
 
 use super::draw::Draw;
 use super::fixture;

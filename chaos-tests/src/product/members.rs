@@ -3,11 +3,13 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::memberships::{CardChange, Member, MembershipChange, Period, Plan, Term, Visit};
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::PlaceHold;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::price::PurchaseOptions;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::promotions::memberships::{CardChange, Member, MembershipChange, Period, Plan, Term, Visit};
 
 use super::draw::{Draw, cart, standing, word};
 use super::fixture::{self, REHEARSAL};

@@ -12,10 +12,11 @@ use std::panic::catch_unwind;
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record;
 use onsale_actors::codec::snapshot::chapters;
-use onsale_domain::ids::SaleId;
-use onsale_domain::outcome::Outcome;
+use onsale_core::features::Feature;
+use onsale_core::ids::SaleId;
+use onsale_core::outcome::Outcome;
+use onsale_domain::Sale;
 use onsale_domain::protocol::DECIDE_WITHIN_MS;
-use onsale_domain::{Feature, Sale};
 use rand::{RngExt as _, SeedableRng as _};
 
 use super::draw::{Draw, Script, Workload};

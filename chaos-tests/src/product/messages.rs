@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::SaleId;
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::SaleId;
-use onsale_domain::outcome::Outcome;
 use onsale_domain::protocol::{Channel, DIRECTORY, Serial};
 
 /// Lists of packets, by their sender and receiver.

@@ -6,15 +6,16 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::iter::successors;
 
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::order::OrderState;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::TradeIn;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::ledger::Account;
-use onsale_domain::order::OrderState;
+use onsale_domain::exchanges::TradeIn;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::orders::season_part::SeasonStatus;
+use onsale_domain::orders::till::{Method, Purpose};
 use onsale_domain::protocol::{Discrepancy, Finding};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::{PINNED_MS, SeasonStatus};
-use onsale_domain::till::{Method, Purpose};
 
 use super::Actors;
 use super::fixture::{self, DATES, DISCOUNT_EUROS, RULES, SERIES, SHARED_RULES};
@@ -65,7 +66,7 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
         violations.extend(lost.map(|it| format!("{id:?}: no person leads to envelope {it}")));
         violations.extend(super::inventory::oversold(sale).map(|it| format!("{id:?}: {it}")));
         violations.extend(super::members::check(sale).filter(|_| !has_lost_data));
-        let broken = onsale_domain::invariants::check(sale);
+        let broken = onsale_domain::sale::invariants::check(sale);
         violations.extend(broken.iter().map(|it| format!("{id:?}: {it:?}")));
     }
     let found = Vec::from_iter(discrepancies(actors));
@@ -97,7 +98,8 @@ pub fn check(actors: &Actors, intents: &[Intent], has_lost_data: bool) -> Vec<St
     violations.extend(super::gift_cards::check(actors, has_lost_data));
     violations.extend(super::bank::check(actors));
     violations.extend(super::bank::check_suspensions(actors));
-    violations.extend(onsale_domain::shared_codes::check(&actors.iter().map(|(id, sale)| (*id, sale)).collect()));
+    violations
+        .extend(onsale_domain::promotions::shared_codes::check(&actors.iter().map(|(id, sale)| (*id, sale)).collect()));
     violations.extend(check_series(actors));
     violations
 }

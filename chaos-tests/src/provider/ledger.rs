@@ -6,8 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ledger::{self, Currency};
-use onsale_domain::{Money, Sale};
+use onsale_core::orders::Money;
+use onsale_core::orders::payments::Currency;
+use onsale_domain::Sale;
+use onsale_domain::money::ledger;
 
 use super::Charge;
 

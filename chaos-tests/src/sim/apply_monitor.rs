@@ -11,8 +11,8 @@ use futures::future::BoxFuture;
 use onsale_actors::{SaleMachines, Sales};
 use onsale_cluster::group::Group;
 use onsale_cluster::machine::{Committed, Encode, Machine, MachineError, Machines};
-use onsale_cluster::types::{GroupId, Term};
-use onsale_proto::cluster::v1::Inventory;
+use onsale_log::peer::v1::Inventory;
+use onsale_map::{GroupId, Term};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::computer::host_name;

@@ -3,8 +3,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{ProviderComparison, ProviderFindingKind as Kind};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{ProviderComparison, ProviderFindingKind as Kind};
 
 use super::computer::{NodeHandle, START_MS};
 use super::coverage::{Activity, Counts};

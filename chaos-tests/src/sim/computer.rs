@@ -7,8 +7,8 @@ use futures::future::BoxFuture;
 use onsale_actors::Sales;
 use onsale_cluster::Cluster;
 use onsale_cluster::disk::memory::MemoryDisk;
-use onsale_cluster::types::NodeId;
 use onsale_engine::gateway::Gateway;
+use onsale_map::NodeId;
 use tokio::sync::mpsc;
 
 /// The start of every run: 2026-11-18, in Unix milliseconds.

@@ -1,7 +1,7 @@
 //! Lists the kinds of simulated fault, and the idempotency keys that trigger faults in a sale's logic.
 
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::IdempotencyKey;
+use onsale_core::ids::IdempotencyKey;
+use onsale_map::NodeId;
 
 use super::counts::{self, kinds};
 use super::shop::key;

@@ -4,9 +4,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
 
-use onsale_domain::inventory::{self, Inventory, Pass, Slot};
-use onsale_domain::policy::Policy;
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_core::inventory;
+use onsale_core::inventory::{Inventory, Pass, Slot};
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_domain::event::policy::Policy;
 use onsale_tools::load::Run;
 use rand::RngExt as _;
 use rand::rngs::StdRng;

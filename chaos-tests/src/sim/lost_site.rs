@@ -4,11 +4,12 @@
 use std::time::Duration;
 
 use onsale_cluster::SalesStop;
+use onsale_core::ids::HoldId;
 use onsale_domain::command::Command;
-use onsale_domain::ids::HoldId;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::computer::{NodeHandle, host_name};
 use super::coverage::{Activity, Counts};

@@ -13,7 +13,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use logic::LogicFaults;
+use onsale_map::NodeId;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::sync::oneshot::Receiver;
@@ -25,7 +26,6 @@ use super::plan::Plan;
 use super::procedure::Procedure;
 use super::shop::Shop;
 use super::simulator::Simulator;
-use logic::LogicFaults;
 
 pub struct Nemesis {
     plan: Arc<Plan>,

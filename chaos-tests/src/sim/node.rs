@@ -12,7 +12,7 @@ use onsale_cluster::seeded::SeededScope;
 use onsale_engine::hold_outcomes::follow;
 use onsale_engine::organisers::Organisers;
 use onsale_engine::providers::Providers;
-use onsale_proto::log::v1::{Recovery, RecoveryStep};
+use onsale_log::v1::{Recovery, RecoveryStep};
 use onsale_server::services::{Engine, Settings};
 use prometheus::Registry;
 use tokio::sync::mpsc;

@@ -6,14 +6,14 @@ use std::collections::VecDeque;
 use std::fmt;
 use std::time::Duration;
 
-use onsale_cluster::map::NodeState;
 use onsale_cluster::node::AdminFailure;
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use onsale_cluster::{Cluster, ReplicaState};
-use onsale_proto::log::v1::PutNode;
+use onsale_log::v1::PutNode;
+use onsale_map::{GroupId, NodeId, NodeState, ROOT_GROUP};
 use rand::RngExt as _;
 use rand::rngs::StdRng;
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::apply_monitor::ApplyMonitor;
 use super::computer::NodeHandle;

@@ -13,10 +13,10 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use ledger::ProviderLedger;
-use onsale_cluster::types::NodeId;
-use onsale_domain::Money;
+use onsale_core::orders::Money;
 use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig};
+use onsale_map::NodeId;
 use onsale_payments::PaymentId;
 use onsale_payments::sandbox::{CreateRefund, PaymentRequest, RefundState};
 use rand::rngs::StdRng;

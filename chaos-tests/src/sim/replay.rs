@@ -17,15 +17,15 @@ use bytes::Bytes;
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::{rules, venue};
-use onsale_cluster::level::Level;
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::SaleId;
+use onsale_core::waiting_room::VisitorPhase;
+use onsale_core::waiting_room::shuffle::EvidenceEntry;
 use onsale_domain::Sale;
 use onsale_domain::command::Command;
-use onsale_domain::ids::SaleId;
-use onsale_domain::waiting_room::VisitorPhase;
-use onsale_domain::waiting_room::shuffle::EvidenceEntry;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::part::Body;
+use onsale_log::v1 as log;
+use onsale_log::v1::part::Body;
+use onsale_map::GroupId;
+use onsale_map::level::Level;
 use prost::Message as _;
 
 use super::coverage::{Activity, Counts};
@@ -160,7 +160,7 @@ fn create_sale(id: SaleId, create: &log::CreateSale) -> Option<Sale> {
     }
     let plan = venue::from_proto(create.venue.as_ref()?)?;
     let rules = rules::from_proto(create.rules.as_ref()?)?;
-    Sale::new(&plan, rules, create.hash_seed, onsale_domain::sale::FIRST_LEVEL).ok()
+    Sale::new(&plan, rules, create.hash_seed, onsale_core::bounds::FIRST_LEVEL).ok()
 }
 
 #[derive(Default)]
@@ -272,9 +272,10 @@ impl AdmissionCheck<'_> {
 
 #[cfg(test)]
 mod tests {
-    use onsale_cluster::level::{self, FIRST, HIGHEST};
-    use onsale_domain::ids::VisitorId;
-    use onsale_domain::rules::SaleRules;
+    use onsale_core::ids::VisitorId;
+    use onsale_core::rules::SaleRules;
+    use onsale_map::level;
+    use onsale_map::level::{FIRST, HIGHEST};
 
     use super::*;
     use crate::sim::inventory;

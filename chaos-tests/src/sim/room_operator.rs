@@ -12,16 +12,16 @@ mod state;
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
+use rotation::Rotation;
+use state::{Expected, RoomState};
 
 use super::coverage::{Activity, Counts};
 use super::plan::Plan;
 use super::shop::Shop;
 use super::simulator::Simulator;
-use rotation::Rotation;
-use state::{Expected, RoomState};
 
 const SEED: u64 = 0x6465_736b_7300_0000;
 /// The first number of the operator's idempotency keys, distinct from those of the setup and the shop.

@@ -7,29 +7,25 @@ use std::path::Path;
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use rand::SeedableRng as _;
 use rand::rngs::StdRng;
 
-use super::comparison;
-use super::coverage;
 use super::entropy::without_entropy;
 use super::fault::{self, Kind};
-use super::inventory;
 use super::nemesis::Nemesis;
 use super::plan::Plan;
 use super::procedure::{Procedure, Step};
 use super::product::ProductClients;
 use super::provider::{self, Provider};
-use super::replay;
 use super::room_operator::RoomOperator;
-use super::setup;
 use super::shop::Shop;
 use super::shop::connections::ApiKeys;
 use super::simulator::{SHOP, Simulator};
 use super::sites::EAST;
 use super::trace::Trace;
 use super::verdict::{self, Replica, inspect};
+use super::{comparison, coverage, inventory, replay, setup};
 
 #[derive(Clone, Debug)]
 pub struct RunResult {

@@ -12,14 +12,15 @@ use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::answer::{Answer, decode};
 use onsale_actors::codec::record;
 use onsale_auth::key::{self, NewKey};
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_map::GroupId;
+pub(crate) use room::CLUB;
 use tokio::sync::mpsc;
 
 use super::computer::NodeHandle;
@@ -28,8 +29,6 @@ use super::shop::connections::ApiKeys;
 use super::simulator::Simulator;
 use super::{inventory, shop};
 use crate::product::fixture;
-
-pub(crate) use room::CLUB;
 
 const STARTUP_TIMEOUT: Duration = Duration::from_secs(30);
 const STEP_TIMEOUT: Duration = Duration::from_secs(8);
@@ -137,7 +136,8 @@ fn open_sale(sim: &mut Simulator, plan: &Arc<Plan>, sale: u64) -> Result<(), Str
         if sale != THEATRE && !plan.is_coupon_race {
             put_terms(sim, sale, || {
                 // Some simulated debits take longer than this limit.
-                let policy = Arc::new(onsale_domain::policy::Policy { slow_payment_ms: 9_000, ..Default::default() });
+                let policy =
+                    Arc::new(onsale_domain::event::policy::Policy { slow_payment_ms: 9_000, ..Default::default() });
                 Service::SetPolicy { policy }.into()
             })?;
         }

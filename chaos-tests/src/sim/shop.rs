@@ -24,16 +24,16 @@ mod watcher;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use connections::{ApiKeys, Connections};
 use futures::future::BoxFuture;
-use onsale_cluster::types::NodeId;
+use history::History;
+use onsale_map::NodeId;
 use tokio::sync::mpsc;
 
 use super::computer::{START_MS, SimTime};
 use super::plan::Plan;
 use super::provider::Provider;
 use super::trace::Trace;
-use connections::{ApiKeys, Connections};
-use history::History;
 
 /// A cheap handle that also works outside the shop's host.
 #[derive(Clone)]

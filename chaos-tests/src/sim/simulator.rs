@@ -7,7 +7,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use tokio::sync::oneshot;
 use turmoil::Sim;
 
@@ -15,11 +15,10 @@ use super::apply_monitor::ApplyMonitor;
 use super::computer::{Computer, NodeHandle, START_MS, SimTime, host_name};
 use super::links::{LinkFault, LinkFaultId, LinkFaults};
 use super::node::NodeProcess;
-use super::panics;
 use super::plan::Plan;
-use super::provider;
 use super::trace::Trace;
 use super::witness::SimWitness;
+use super::{panics, provider};
 
 /// The partners' host.
 pub(crate) const SHOP: &str = "shop";

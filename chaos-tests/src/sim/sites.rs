@@ -6,8 +6,7 @@
 use std::collections::BTreeSet;
 
 use onsale_cluster::ReplicaState;
-use onsale_cluster::node::AcceptedLoss;
-use onsale_cluster::types::{NodeId, ROOT_GROUP};
+use onsale_map::{AcceptedLoss, NodeId, ROOT_GROUP};
 
 use super::apply_monitor::ApplyMonitor;
 use super::computer::{NodeHandle, START_MS};

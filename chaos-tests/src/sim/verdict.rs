@@ -8,22 +8,22 @@ pub mod tickets;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use money::MoneyView;
 use onsale_actors::sale::Summary;
-use onsale_cluster::types::NodeId;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_domain::state::SaleState;
+use onsale_domain::sale::state::SaleState;
+use onsale_map::NodeId;
 use onsale_tools::audit::{OrderView, Promise};
 use onsale_tools::load::Run;
+use rooms::RoomView;
+use tickets::TicketsView;
 
 use super::computer::{NodeHandle, START_MS};
 use super::fault::Kind;
 use super::plan::{Plan, THEATRE};
 use super::shop::history::{CallRecord, History, Intent, Outcome, Receipt};
 use crate::product::{fixture, oracle};
-use money::MoneyView;
-use rooms::RoomView;
-use tickets::TicketsView;
 
 /// How far a sale's time may be from the true time, given how much a node's clock can be slewed in a run.
 const CLOCK_SKEW_MS: u64 = 1_000;
@@ -64,7 +64,7 @@ pub(crate) async fn inspect(handle: NodeHandle) -> Vec<Replica> {
             let (orders, payments) = (state.orders.clone(), state.payments.clone());
             match Sale::restore(*state) {
                 Ok(sale) => {
-                    let violations = onsale_domain::invariants::check(&sale);
+                    let violations = onsale_domain::sale::invariants::check(&sale);
                     broken.extend(violations.iter().map(|it| format!("{it:?}")));
                     room = RoomView::new(&sale, &orders);
                     money = MoneyView::new(&sale, payments);
@@ -133,7 +133,7 @@ pub(crate) fn unsettled_reason(plan: &Plan, replicas: &[Replica]) -> Option<Stri
 }
 
 /// Whether a hold is the one place that a yearly card takes when it enters. It lasts for hours, and so outlives a run.
-fn is_card_place(hold: &onsale_domain::hold::Hold) -> bool {
+fn is_card_place(hold: &onsale_core::hold::Hold) -> bool {
     hold.partner.0 == 0 && hold.buyer.0 == hold.id.0 && hold.deadline_ms.saturating_sub(hold.placed_at_ms) >= 3_600_000
 }
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use async_trait::async_trait;
-use onsale_cluster::types::NodeId;
 use onsale_cluster::witness::{Succession, Witness};
+use onsale_map::NodeId;
 
 #[derive(Clone, Default)]
 pub(crate) struct SimWitness(Arc<Mutex<State>>);

@@ -1,9 +1,11 @@
 //! The buffer in which the writer assembles one write: consecutive frames, with a stamp at the end of each sector (see
 //! `format.rs`). Payloads are copied only once, into this buffer.
 
-use super::format::{BATCH_HEADER, BatchHeader, FRAME_HEADER, FrameHeader, Kind, SECTOR_DATA_LEN};
-use super::format::{SECTOR, STAMP_LEN, stamp};
-use crate::types::GroupId;
+use onsale_map::GroupId;
+
+use super::format::{
+    BATCH_HEADER, BatchHeader, FRAME_HEADER, FrameHeader, Kind, SECTOR, SECTOR_DATA_LEN, STAMP_LEN, stamp,
+};
 
 #[derive(Default)]
 pub struct Batch {

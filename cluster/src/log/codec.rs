@@ -4,12 +4,13 @@ use std::borrow::Cow;
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use onsale_proto::cluster::v1 as wire;
+use onsale_log::peer::v1 as wire;
+use onsale_map::NodeId;
 use openraft::Membership;
 use prost::Message;
 
 use super::format::{COUNT_MAX, Kind, u64_at};
-use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, NodeId, Payload, Peer, Vote};
+use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Payload, Peer, Vote};
 
 /// A group's state apart from its entries. It is the body of a `GroupState` frame.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]

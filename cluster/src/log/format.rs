@@ -23,8 +23,7 @@
 //! preserve, across a power failure, the bytes of a sector that a write does not change.
 
 use crc32fast::Hasher;
-
-use crate::types::GroupId;
+use onsale_map::GroupId;
 
 pub const SECTOR: usize = 512;
 pub(crate) const STAMP_LEN: usize = 4;

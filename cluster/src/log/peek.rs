@@ -1,6 +1,7 @@
 //! Reads a group's entries from a log that is not open, without repairing or changing anything.
 
 use bytes::Bytes;
+use onsale_map::GroupId;
 
 use super::format::Kind;
 use super::mark::Mark;
@@ -8,7 +9,6 @@ use super::recover::read_written;
 use super::scan::{Scanned, Scanner};
 use super::{OpenError, segment};
 use crate::disk::Disk;
-use crate::types::GroupId;
 
 /// Returns the payloads of a group that the segments contain, including those that were truncated or purged.
 pub(crate) async fn payloads(disk: &dyn Disk, group: GroupId) -> Result<Vec<Bytes>, OpenError> {

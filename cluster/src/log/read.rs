@@ -5,13 +5,14 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 
 use super::codec::decode_entry;
 use super::format::{FRAME_HEADER, FrameHeader, SECTOR, copy_without_stamps, crc, end_of};
 use super::request::{EntryRef, Read};
 use super::state::Shared;
-use crate::types::{Entry, GroupId};
+use crate::types::Entry;
 
 /// The maximum size of one read, unless a single entry is larger.
 const RUN_BYTES_MAX: u64 = 1 << 20;

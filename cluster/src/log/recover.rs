@@ -10,6 +10,8 @@
 
 use std::collections::BTreeMap;
 
+use onsale_map::GroupId;
+
 use super::format::{COUNT_MAX, SECTOR, is_zero};
 use super::mark::{self, Mark, MarkFile};
 use super::replay::Replay;
@@ -19,7 +21,6 @@ use super::state::{GroupState, SegmentUse};
 use super::{OpenError, corrupt};
 use crate::bugs::{Bug, planted};
 use crate::disk::{Disk, File};
-use crate::types::GroupId;
 
 pub struct Recovered {
     pub groups: BTreeMap<GroupId, GroupState>,

@@ -2,12 +2,14 @@
 
 use std::collections::BTreeMap;
 
+use onsale_map::GroupId;
+
 use super::codec::{GroupMeta, decode_entry, decode_meta, decode_vote, log_id};
 use super::format::{COUNT_MAX, Kind};
 use super::scan::Frame;
 use super::state::{GroupState, Location, SegmentUse};
 use super::{OpenError, corrupt};
-use crate::types::{GroupId, LogId};
+use crate::types::LogId;
 
 #[derive(Default)]
 pub struct Replay {

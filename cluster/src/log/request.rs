@@ -3,11 +3,12 @@
 use std::io;
 use std::sync::Arc;
 
+use onsale_map::GroupId;
 use tokio::sync::oneshot;
 
 use super::state::Location;
 use crate::disk::File;
-use crate::types::{Entry, GroupId, LogId, Vote};
+use crate::types::{Entry, LogId, Vote};
 
 /// Called once, when the request is durable or the log has failed. It must not block.
 pub type CompletionCallback = Box<dyn FnOnce(io::Result<()>) + Send>;

@@ -7,6 +7,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
+use onsale_map::{GroupId, ROOT_GROUP};
 use tokio::sync::{Notify, watch};
 use tokio::time::Instant;
 
@@ -16,7 +17,7 @@ use super::mark::Mark;
 use super::metrics::LogMetrics;
 use super::segment::Segment;
 use crate::components::Halt;
-use crate::types::{Entry, GroupId, LogId, ROOT_GROUP, Vote};
+use crate::types::{Entry, LogId, Vote};
 
 /// The root group is rarely compacted, and its followers are rarely behind. Without a limit of its own, the cache would
 /// keep a second copy of everything that is added to the map.

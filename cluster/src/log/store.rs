@@ -10,6 +10,7 @@ use std::marker::PhantomData;
 use std::ops::{Bound, RangeBounds, RangeInclusive};
 
 use futures::stream::{self, Stream};
+use onsale_map::GroupId;
 use openraft::AsyncRuntime;
 use openraft::storage::{IOFlushed, LogState, RaftLogReader, RaftLogStorage};
 use tokio::sync::oneshot;
@@ -18,7 +19,7 @@ use super::Log;
 use super::codec::entry_len;
 use super::request::{EntryRef, Read, Request, completion};
 use super::state::Lookup;
-use crate::types::{Entry, GroupId, LogId, Types, Vote};
+use crate::types::{Entry, LogId, Types, Vote};
 
 /// The maximum size of the entries in one message to a peer.
 const MESSAGE_BYTES_MAX: usize = 1 << 20;

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::io;
 use std::sync::Arc;
 
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 
@@ -21,7 +22,7 @@ use super::segment::Segment;
 use super::state::{Failure, Location, SegmentUse, Shared};
 use crate::bugs::{Bug, planted};
 use crate::disk::direct::Appender;
-use crate::types::{GroupId, LogId, Vote};
+use crate::types::{LogId, Vote};
 
 /// The maximum number of requests to take from the queue at once.
 const RECV_MAX: usize = 1024;

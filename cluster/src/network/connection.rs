@@ -7,15 +7,15 @@ use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::peer_service_client::PeerServiceClient;
+use onsale_map::GroupId;
 use tokio::sync::{Notify, mpsc, oneshot};
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Streaming;
 
 use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
-use crate::types::GroupId;
 
 /// The capacity of the outgoing queue.
 const OUT_FRAMES: usize = 128;

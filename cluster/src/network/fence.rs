@@ -7,9 +7,9 @@ use std::io;
 use std::sync::Arc;
 
 use arc_swap::ArcSwap;
+use onsale_map::{ExpelledDir, Fencing, Map};
 
 use crate::data_dir::Identity;
-use crate::map::{ExpelledDir, Fencing, Map};
 use crate::snapshot::SnapshotStore;
 
 /// The exact error message that an expelled node receives.

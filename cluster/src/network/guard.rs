@@ -21,7 +21,7 @@ use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
 use crate::components::ClientIdentity;
 use crate::data_dir::{DataDir, Identity};
-use crate::map::machine::SharedMap;
+use crate::root::machine::SharedMap;
 
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
 const MEET: &str = "/onsale.cluster.v1.PeerService/Meet";

@@ -6,9 +6,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
 
+use onsale_map::{NodeId, Term};
 use tokio::sync::watch;
-
-use crate::types::{NodeId, Term};
 
 #[derive(Default)]
 pub(crate) struct HeartbeatAcks {

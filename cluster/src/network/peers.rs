@@ -5,8 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError, Weak};
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::peer_service_client::PeerServiceClient;
+use onsale_map::NodeId;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 use tonic::Response;
@@ -18,7 +19,6 @@ use super::introduction::IdentityInterceptor;
 use super::lane::Lane;
 use super::liveness::{Liveness, OnSilence};
 use crate::data_dir::{DataDir, Identity};
-use crate::types::NodeId;
 
 /// A channel to a peer that adds this node's identity and the shared secret to every request.
 pub type PeerChannel = InterceptedService<Channel, IdentityInterceptor>;
@@ -183,7 +183,7 @@ impl Peers {
         &self,
         address: &str,
         own_dir: &DataDir,
-        expelled: Option<onsale_proto::log::v1::ExpelledFolder>,
+        expelled: Option<onsale_log::v1::ExpelledFolder>,
     ) -> Result<pb::MeetResponse, HandshakeError> {
         let dialing = &self.dialing;
         let handshake = async {

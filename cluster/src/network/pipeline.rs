@@ -6,12 +6,12 @@ use std::pin::Pin;
 use std::sync::Arc;
 
 use futures::stream::{self, Stream, StreamExt};
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, Sleep};
 
 use super::connection::{Connection, LaneError, Subscription, WINDOW};
-use crate::types::GroupId;
 use crate::wire::{self, Append, AppendResult};
 
 /// Returns the responses to `input`. As openraft expects, the stream ends after the first error or refusal.

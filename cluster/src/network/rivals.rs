@@ -4,9 +4,8 @@
 
 use std::sync::{Mutex, PoisonError};
 
+use onsale_map::NodeId;
 use tokio::time::{Duration, Instant};
-
-use crate::types::NodeId;
 
 pub(crate) struct Rivals {
     /// How long a rival has to ask for the real vote.

@@ -4,11 +4,12 @@
 //! neither side accepts the other's calls. To Raft this is a network partition. No copy therefore depends on what
 //! another node did after its own copy, and together they are a state in which the old cluster could have crashed.
 
+use onsale_map::level;
 use subtle::ConstantTimeEq;
 use tonic::codegen::http::HeaderMap;
 use tonic::metadata::{Ascii, MetadataMap, MetadataValue};
 
-use crate::level::{self, SharedLevel};
+use crate::shared_level::SharedLevel;
 
 /// The header that all releases use.
 const HEADER: &str = "x-onsale-peer";

@@ -2,14 +2,15 @@
 
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::peer_service_client::PeerServiceClient;
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
 use super::peers::{PeerLink, Peers};
 use crate::snapshot::SnapshotFile;
-use crate::types::{GroupId, SnapshotMeta, Vote};
+use crate::types::{SnapshotMeta, Vote};
 use crate::wire;
 
 const CHUNK_BYTES: usize = 256 << 10;

@@ -6,8 +6,9 @@ mod receive_snapshot;
 
 use std::sync::{Arc, Weak};
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::peer_service_server::PeerService;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::peer_service_server::PeerService;
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::{Request, Response, Status, Streaming};
@@ -18,13 +19,12 @@ use super::peers::Peers;
 use crate::components::Components;
 use crate::data_dir::Identity;
 use crate::log::Log;
-use crate::map::change::{ChangeOutcome, MapChanger};
 use crate::node::Node;
 use crate::node::cross_check::CrossCheck;
 use crate::replica::registry::Replicas;
 use crate::replica::{Replica, TransferRefused};
+use crate::root::change::{ChangeOutcome, MapChanger};
 use crate::snapshot::SnapshotStore;
-use crate::types::GroupId;
 use crate::wire::{self, Malformed};
 
 /// The capacity of a lane's response queue, which all groups share.
@@ -106,7 +106,7 @@ impl PeerService for PeerServer {
             outlook: self.node.upgrade().map(|node| node.outlook()),
             disk_full: self.log.is_full(),
             catching_up: electable.len() < self.replicas.all().len(),
-            highest_log_level: crate::level::HIGHEST,
+            highest_log_level: onsale_map::level::HIGHEST,
             allows_migration: (self.node.upgrade()).is_some_and(|node| node.allows_migration()),
             able: Some(pb::Able { groups: electable.into_iter().collect() }),
             clock: Some(pb::GetClockResponse { wall_ms: self.components.wall.system_ms() }),

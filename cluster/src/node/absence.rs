@@ -5,16 +5,15 @@ use std::collections::BTreeMap;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::log::v1::Byline;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::peer::v1 as pb;
+use onsale_log::v1::Byline;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, Map, NodeDescription, NodeId, NodeState, ROOT_GROUP, Term};
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
 use crate::author::{self, Author};
-use crate::map::{Map, NodeDescription, NodeState, audit_log};
 use crate::placement::{check_repair, critical_zones};
-use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
 /// The number of gossip periods for which an absent node must respond before it counts as present again.
 const RETURN_PERIODS: u32 = 10;
@@ -181,7 +180,7 @@ impl Node {
             ..Byline::default()
         });
         let change = Change::DescribeNode(next.to_proto(node));
-        let drafting = async { audit_log::draft(&change, NodeDescription::LEVEL) };
+        let drafting = async { author::draft(&change, NodeDescription::LEVEL) };
         let record = author::scope(Some(author), drafting).await;
         self.map_changer.propose(change, record).await;
     }

@@ -4,13 +4,12 @@
 
 use std::sync::Arc;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::peer::v1 as pb;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{MapRejection, NodeEntry, NodeId, ROOT_GROUP};
 use tokio::time::sleep;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
-use crate::map::{MapRejection, NodeEntry};
-use crate::types::{NodeId, ROOT_GROUP};
 
 /// The number of gossip periods between comparisons of the configuration with the map.
 const CHECK_PERIODS: u32 = 2;

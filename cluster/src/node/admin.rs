@@ -3,16 +3,16 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
+use onsale_log::peer::v1 as pb;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{AuditRecord, MapChange, PutGroup, PutNode, RemoveNode};
+use onsale_map::{GroupId, Map, MapRejection, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Cluster, Node};
-use crate::map::change::ChangeOutcome;
-use crate::map::{Map, MapRejection, NodeState, audit_log};
+use crate::author;
 use crate::replica::registry::LeaderReport;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
+use crate::root::change::ChangeOutcome;
 
 /// The reason why a change to the map failed, or may have failed.
 #[derive(Debug, thiserror::Error)]
@@ -104,7 +104,7 @@ impl Cluster {
             let reason = format!("a takeover has expelled node {}: give the new node another id", node.node_id);
             return Err(AdminFailure::Refused(reason));
         }
-        let node = PutNode { state: onsale_proto::log::v1::NodeState::Learner as i32, ..node };
+        let node = PutNode { state: onsale_log::v1::NodeState::Learner as i32, ..node };
         self.change_map(Change::PutNode(node)).await?;
         Ok(())
     }
@@ -202,7 +202,7 @@ impl Node {
         }
         let deadline = Instant::now() + self.leader_timeout();
         let mut leader_hint: Option<NodeId> = None;
-        let record = audit_log::draft(&change, self.shared_map.map().log_level());
+        let record = author::draft(&change, self.shared_map.map().log_level());
         while Instant::now() < deadline {
             let leader = self.leader(ROOT_GROUP).or(leader_hint.take());
             let outcome = match leader {

@@ -5,18 +5,16 @@
 
 use std::sync::Arc;
 
-use onsale_proto::log::v1::PutGroup;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutGroup;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, NodeEntry, NodeId, NodeState, level};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::Node;
 use super::absence::AbsenceTracker;
 use super::migration::raise_to_served;
-use crate::level;
-use crate::map::change::ChangeOutcome;
-use crate::map::{NodeEntry, NodeState};
 use crate::placement::{Step, plan};
-use crate::types::{GroupId, NodeId};
+use crate::root::change::ChangeOutcome;
 
 /// The number of gossip periods to wait for a leadership transfer before planning again.
 const MOVE_PERIODS: u32 = 8;

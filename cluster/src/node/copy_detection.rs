@@ -8,12 +8,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{NodeId, ROOT_GROUP};
 use tokio::time::Instant;
 
 use super::{Node, StartFailure};
 use crate::replica::ReplicaState;
-use crate::types::{NodeId, ROOT_GROUP};
 
 /// A process that has just exited looks like one that still runs. A node that finds one therefore waits this many
 /// gossip periods, in each of which a live process would call its peers.

@@ -12,15 +12,15 @@ mod verdict;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Mutex, PoisonError};
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{GroupId, NodeId, ROOT_GROUP};
 use tokio::time::{Instant, timeout};
+use verdict::{Verdict, verdict};
 
 use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::metrics::ClusterMetrics;
 use crate::replica::registry::Replicas;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
-use verdict::{Verdict, verdict};
 
 /// The root group's digest encodes the whole map. To keep its share of the CPU constant, the idle root group waits one
 /// more round for each this many events.

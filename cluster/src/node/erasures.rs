@@ -8,14 +8,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{GroupId, Indexes, NodeId, ROOT_GROUP};
 
 use super::Cluster;
 use crate::snapshot::SnapshotStore;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
-
-/// Log indexes by group.
-pub type Indexes = BTreeMap<GroupId, u64>;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
 const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Scrubbed;

@@ -6,11 +6,11 @@
 use std::sync::Arc;
 
 use futures::future::join_all;
-use onsale_proto::log::v1::ExpelledFolder;
+use onsale_log::v1::ExpelledFolder;
+use onsale_map::{ExpelledDir, Fencing};
 use tokio::time::sleep;
 
 use super::{Node, StartFailure};
-use crate::map::{ExpelledDir, Fencing};
 use crate::restore::UNCHECKED_FILE;
 
 pub(super) const EXPELLED_MESSAGE: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \

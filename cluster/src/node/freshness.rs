@@ -1,9 +1,9 @@
 //! Reports whether a local replica is up to date, so that streams which it feeds can end when it is not.
 
+use onsale_map::GroupId;
 use tokio::time::{Duration, Instant, sleep};
 
 use super::Cluster;
-use crate::types::GroupId;
 
 /// A replica is stale after the longer of these two, which outlasts an election with a split vote.
 const STALE_AFTER: Duration = Duration::from_secs(10);

@@ -9,19 +9,18 @@ use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::level::Level;
+use onsale_map::{GroupId, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
 
 use super::Node;
 use super::reachability::{Reachability, StepDown, View, lacks_majority};
-use crate::level::Level;
-use crate::map::NodeState;
 use crate::metrics::ClusterMetrics;
 use crate::network::fence::EXPELLED;
 use crate::network::introduction::WRONG_INCARNATION;
 use crate::placement::{ObservedCluster, ObservedGroup};
 use crate::replica::registry::LeaderReport;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 pub(super) struct Gossip {
     reports: Mutex<BTreeMap<NodeId, LastReport>>,

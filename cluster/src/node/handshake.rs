@@ -10,7 +10,8 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{NodeId, ROOT_GROUP};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -20,7 +21,7 @@ use crate::config::Founder;
 use crate::data_dir::Identity;
 use crate::replica::MembersFailure;
 use crate::replica::registry::LeaderReport;
-use crate::types::{NodeId, Peer, ROOT_GROUP};
+use crate::types::Peer;
 use crate::wire;
 
 /// The reason why a running node is excluded from the cluster.

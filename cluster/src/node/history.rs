@@ -7,11 +7,12 @@ use std::io;
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
+use onsale_map::{GroupId, NodeId, ROOT_GROUP, Term};
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
 use crate::machine::{ByteStream, Committed};
-use crate::types::{EntryPayload, GroupId, NodeId, Payload, ROOT_GROUP, Term};
+use crate::types::{EntryPayload, Payload};
 
 /// The result of reading a group's log from an index.
 #[derive(Debug)]

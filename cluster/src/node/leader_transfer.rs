@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{GroupId, NodeId};
 use tokio::time::{sleep, timeout};
 
 use super::admin::AdminFailure;
 use super::reachability::{Reachability, lacks_majority};
 use super::{Node, Replica};
 use crate::replica::{GroupStatus, PREPARE_TIMEOUT, ReplicaState, TransferRefused};
-use crate::types::{GroupId, NodeId};
 
 impl Node {
     /// Returns whether a peer answers now.

@@ -13,19 +13,18 @@ use std::collections::BTreeSet;
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use onsale_proto::log::v1::RecoveryKind;
+use onsale_log::v1::RecoveryKind;
+use onsale_map::{DataDirs, Map, NodeId, ROOT_GROUP, Term};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Cluster, Node};
 use crate::config::Config;
-use crate::map::Map;
 use crate::metrics::ClusterMetrics;
 use crate::permit::{Permit, SalesStop};
 use crate::restore::MetadataFile;
 use crate::snapshot::SnapshotStore;
-use crate::types::{NodeId, ROOT_GROUP, Term};
-use crate::witness::{DataDirs, Succession, Witness};
+use crate::witness::{Succession, Witness};
 
 /// The number of times that the witness is read during one lease.
 const CHECKS_PER_LEASE: u32 = 8;

@@ -1,4 +1,4 @@
-//! Raises the cluster's log level (see `crate::level`) at an operator's request, once every node supports it. It then
+//! Raises the cluster's log level (see `onsale_map::level`) at an operator's request, once every node supports it. It then
 //! marks the data directory, so that older versions refuse to open it.
 //!
 //! The *log level* is the version of the replicated log's commands and rules. It is unrelated to logging verbosity.
@@ -7,13 +7,13 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use futures::future::join_all;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::map_change::Change;
+use onsale_map::level::Level;
+use onsale_map::{NodeId, ROOT_GROUP, level};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::migration::{self, MigrationObstacle};
 use super::{Cluster, MapFailure, Node};
-use crate::level::{self, Level};
-use crate::types::{NodeId, ROOT_GROUP};
 
 /// The cluster's log level, and the levels that its nodes support.
 #[derive(Clone, Debug, PartialEq, Eq)]

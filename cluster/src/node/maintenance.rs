@@ -4,10 +4,10 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use onsale_map::GroupId;
 use tokio::time::{Duration, Instant, MissedTickBehavior, interval};
 
 use super::Node;
-use crate::types::GroupId;
 
 const COMPACT_EVERY: Duration = Duration::from_secs(1);
 

@@ -9,13 +9,13 @@ use std::sync::Arc;
 
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
+use onsale_map::{GroupId, Map, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::{MissedTickBehavior, interval, timeout};
 
 use super::Node;
-use crate::map::{Map, NodeState};
 use crate::placement::{MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members};
 use crate::replica::{GroupStatus, Replica, ReplicaState, TransferRefused};
-use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP};
+use crate::types::Peer;
 
 /// An attempted membership change, for logging.
 #[derive(PartialEq)]

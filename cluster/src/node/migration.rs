@@ -6,12 +6,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::future::join_all;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{NodeId, level};
 use tokio::time::Instant;
 
 use super::{Cluster, Node, RaiseFailure};
-use crate::level;
-use crate::types::NodeId;
 
 /// This node's progress, which the application reports.
 pub(super) struct Progress {

@@ -3,10 +3,10 @@
 use std::collections::BTreeMap;
 use std::sync::PoisonError;
 
-use onsale_proto::cluster::v1::ProblemReport;
+use onsale_log::peer::v1::ProblemReport;
+use onsale_map::NodeId;
 
 use super::Cluster;
-use crate::types::NodeId;
 
 impl Cluster {
     /// Changes the report that this node gives its peers.

@@ -9,7 +9,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::types::{GroupId, NodeId};
+use onsale_map::{GroupId, NodeId};
 
 /// The consecutive gossip rounds after which a node steps down, and after which it accepts leadership again. Unlike a
 /// timer, rounds slow down when the process is overloaded or suspended.

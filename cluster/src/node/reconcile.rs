@@ -9,12 +9,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use onsale_map::{GroupId, Map, NodeId, Placement, ROOT_GROUP, Term};
 use tokio::time::{Instant, MissedTickBehavior, interval};
 
 use super::Node;
 use crate::bugs::{Bug, planted};
-use crate::map::{Map, Placement};
-use crate::types::{GroupId, NodeId, Peer, ROOT_GROUP, Term, Vote};
+use crate::types::{Peer, Vote};
 
 /// A leader's report that this node is no longer a member of its group.
 pub(super) struct Removal {

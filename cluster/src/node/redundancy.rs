@@ -1,12 +1,11 @@
 //! Guards the number of failures that each group tolerates, and reports groups that tolerate too few.
 
-use onsale_proto::log::v1::PutGroup;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutGroup;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, Map, NodeId, NodeState, ROOT_GROUP};
 
 use super::{AdminFailure, Cluster, Node};
-use crate::map::{Map, NodeState};
 use crate::placement::tolerated_failures;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
     /// Returns the groups known here that tolerate fewer failures than `cluster.replicas` promises.

@@ -8,15 +8,14 @@ use std::collections::BTreeMap;
 use std::sync::{MutexGuard, PoisonError};
 
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutGroup, PutNode};
+use onsale_log::peer::v1 as pb;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PutGroup, PutNode};
+use onsale_map::{GroupId, Map, NodeEntry, NodeId, ROOT_GROUP};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::admin::AdminFailure;
 use super::{Cluster, Node};
-use crate::map::{Map, NodeEntry};
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 impl Cluster {
     /// Replaces a node's lost data directory with its current one. `at` is its peer address, if that has changed.

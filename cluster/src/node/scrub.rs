@@ -9,11 +9,10 @@ use std::io;
 use std::sync::Arc;
 use std::time::Duration;
 
+use onsale_map::{GroupId, Indexes};
 use tokio::time::{Instant, sleep};
 
 use super::Node;
-use super::erasures::Indexes;
-use crate::types::GroupId;
 
 /// The interval between warnings about an unfinished scrub.
 const WARN_EVERY: Duration = Duration::from_secs(120);

@@ -10,13 +10,13 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::{FutureExt as _, StreamExt as _};
-use onsale_proto::cluster::v1::GetClockRequest;
-use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_log::peer::v1::GetClockRequest;
+use onsale_log::peer::v1::peer_service_client::PeerServiceClient;
+use onsale_map::NodeId;
 use tokio::time::{Duration, Instant, sleep_until, timeout};
 
 use super::Node;
 use crate::network::liveness::OnSilence;
-use crate::types::NodeId;
 
 const CHECKS_PER_TIMEOUT: u32 = 8;
 /// By default, this is longer than the pause between heartbeats.

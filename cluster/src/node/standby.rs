@@ -5,14 +5,13 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{GroupId, Map, MapRejection, NodeDescription, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::Instant;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
-use crate::map::{Map, MapRejection, NodeDescription, NodeState};
 use crate::metrics::ClusterMetrics;
 use crate::snapshot::SnapshotStore;
-use crate::types::{GroupId, NodeId, ROOT_GROUP};
 
 /// The file in the snapshot directory. Each line has a group's ID and its `until_ms`.
 const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Complete;

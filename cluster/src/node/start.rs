@@ -6,7 +6,8 @@ use std::sync::atomic::{AtomicBool, AtomicU64};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::BoxFuture;
-use onsale_proto::cluster::v1::peer_service_server::PeerServiceServer;
+use onsale_log::peer::v1::peer_service_server::PeerServiceServer;
+use onsale_map::ROOT_GROUP;
 use openraft::AsyncRuntime;
 use prometheus::Registry;
 use tokio::sync::watch;
@@ -18,10 +19,7 @@ use super::{Cluster, Machines, Node, gossip};
 use crate::components::Components;
 use crate::config::Config;
 use crate::data_dir::{DataDirError, Inspection};
-use crate::level::SharedLevel;
 use crate::log::{Log, LogMetrics};
-use crate::map::change::MapChanger;
-use crate::map::machine::{RootMachine, SharedMap};
 use crate::metrics::ClusterMetrics;
 use crate::network::date::DateLayer;
 use crate::network::dialer::{Dialer, MESSAGE_BYTES_MAX};
@@ -32,8 +30,10 @@ use crate::network::peers::Peers;
 use crate::network::secret::{BadSecret, PeerSecret};
 use crate::network::server::PeerServer;
 use crate::replica::{self, ReplicaContext, ReplicaStartFailure};
+use crate::root::change::MapChanger;
+use crate::root::machine::{RootMachine, SharedMap};
+use crate::shared_level::SharedLevel;
 use crate::snapshot::SnapshotStore;
-use crate::types::ROOT_GROUP;
 
 #[derive(Debug, thiserror::Error)]
 pub enum StartFailure {
@@ -64,7 +64,7 @@ pub enum StartFailure {
         "this data directory was restored from a backup, and node {0} of the backed-up cluster still runs. Stop \
          the old cluster first. For a test copy, restore with --no-fence"
     )]
-    PredecessorRuns(crate::types::NodeId),
+    PredecessorRuns(onsale_map::NodeId),
     #[error("cannot create the cluster: {0}")]
     Found(String),
 }

@@ -16,21 +16,19 @@ mod survey;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+pub use endangered_sales::endangered;
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::take_over_request::Step;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SurvivingLog, SwitchSite};
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::take_over_request::Step;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SurvivingLog, SwitchSite};
+use onsale_map::{AcceptedLoss, Fencing, GroupId, Map, NodeId, NodeState, ROOT_GROUP, Term, level};
+use survey::Reports;
+pub use survey::{BestCopy, SiteProgress};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{AdminFailure, Cluster, Node};
-use crate::level;
-use crate::map::{Fencing, Map, NodeState};
 use crate::placement::place_on;
-use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
-pub use endangered_sales::endangered;
-use survey::Reports;
-pub use survey::{BestCopy, SiteProgress};
 
 /// The maximum lag of a standby in a planned takeover.
 const PLANNED_LAG_MAX_MS: u64 = 10_000;
@@ -40,17 +38,6 @@ const TERM_STEP: Term = 1_000;
 const ATTEMPT_ENTRIES_MAX: u64 = 10_000;
 /// How long a forced takeover waits for new leaders, in multiples of `leader_timeout`.
 const LEADER_WAITS: u32 = 8;
-
-/// The loss that an operator accepts in a forced takeover.
-#[derive(Clone, Debug, Default)]
-pub struct AcceptedLoss {
-    /// Anything committed from this Unix time on may be lost.
-    pub since_ms: u64,
-    /// These sales may also lose earlier orders.
-    pub sales: BTreeSet<u64>,
-    /// The lost nodes are switched off, so the takeover needs no witness and does not wait for their lease.
-    pub is_primary_off: bool,
-}
 
 /// A forced takeover whose groups have leaders again. `Cluster::finish_takeover` completes it.
 pub struct ForcedTakeover {

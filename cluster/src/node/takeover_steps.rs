@@ -10,16 +10,14 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::take_over_request::Step;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::take_over_request::Step;
+use onsale_map::{Fencing, GroupId, NodeId, ROOT_GROUP, Term};
 use tokio::time::timeout;
 
 use super::Node;
-use crate::map::Fencing;
 use crate::replica::Replica;
-use crate::types::{
-    CommittedLeaderId, Entry, EntryPayload, GroupId, LogId, Membership, NodeId, Payload, Peer, ROOT_GROUP, Term, Vote,
-};
+use crate::types::{CommittedLeaderId, Entry, EntryPayload, LogId, Membership, Payload, Peer, Vote};
 use crate::wire::{self, Append};
 
 /// The leader of a takeover's term. No node may have this id.

@@ -3,7 +3,7 @@
 
 use std::sync::PoisonError;
 
-use onsale_proto::cluster::v1::Usage;
+use onsale_log::peer::v1::Usage;
 
 use super::Cluster;
 

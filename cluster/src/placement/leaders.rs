@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
+use onsale_map::{GroupId, Map, NodeId};
+
 use super::{ObservedCluster, ObservedGroup, Step, active_nodes};
-use crate::map::Map;
-use crate::types::{GroupId, NodeId};
 
 /// Returns the next transfer. Returns `None` if the leaders are balanced, or if any is unknown because of an election
 /// or a transfer in progress.

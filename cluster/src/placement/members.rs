@@ -3,9 +3,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use onsale_map::{GroupId, Map, NodeId, NodeState};
+
 use super::{ROOT_VOTERS_MAX, active_nodes};
-use crate::map::{Map, NodeState};
-use crate::types::{GroupId, NodeId};
 
 /// The maximum lag, in entries, at which a learner may become a voter.
 const CAUGHT_UP_LAG_MAX: u64 = 100;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeSet;
 
+use onsale_map::{Map, NodeId};
+
 use super::{ObservedCluster, active_nodes};
-use crate::map::Map;
-use crate::types::NodeId;
 
 /// The number of live nodes that must remain, so that the root group survives another failure.
 const LIVE_MIN: usize = 3;

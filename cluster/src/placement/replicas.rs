@@ -4,10 +4,10 @@
 
 use std::collections::BTreeMap;
 
+use onsale_map::{GroupId, Map, NodeId, NodeState, Placement};
+
 use super::zones::zone_count;
 use super::{ObservedCluster, Step, active_nodes, tolerated_failures};
-use crate::map::{Map, NodeState, Placement};
-use crate::types::{GroupId, NodeId};
 
 /// Places the groups that do not exist yet.
 pub(super) fn place_new(map: &Map, sale_groups: u32, replicas: usize) -> Vec<Step> {

@@ -5,13 +5,13 @@
 mod redundancy;
 mod sites;
 
-use onsale_proto::log::v1 as pb;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1 as pb;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{NodeEntry, Placement};
 use proptest::prelude::*;
 
 use super::members::root_members;
 use super::*;
-use crate::map::{NodeEntry, Placement};
 
 fn map(nodes: &[(NodeId, NodeState)], groups: &[(GroupId, &[NodeId])]) -> Map {
     let mut map = Map::default();

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
+use onsale_map::{Map, NodeId};
+
 use super::members::{Target, draining, root_members, tolerated_failures};
 use super::{ROOT_VOTERS_MAX, active_nodes};
-use crate::map::Map;
-use crate::types::NodeId;
 
 /// The fewest voters that survive the loss of one.
 const VOTERS_MIN: usize = 3;

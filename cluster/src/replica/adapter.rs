@@ -2,12 +2,12 @@
 //! interpreting them, and tracks what Raft needs: the applied log ID, the membership and the newest snapshot.
 
 use std::io;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Mutex, PoisonError};
+use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::future::BoxFuture;
 use futures::stream::{Stream, StreamExt};
+use onsale_map::{GroupId, Term};
 use openraft::storage::{EntryResponder, RaftStateMachine};
 use openraft::{AsyncRuntime, RaftSnapshotBuilder};
 use tokio::sync::watch;
@@ -19,9 +19,7 @@ use crate::components::WallClock;
 use crate::machine::{Captured, Committed, Machine, MachineError};
 use crate::metrics::GroupMetrics;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
-use crate::types::{
-    CommittedLeaderId, EntryPayload, GroupId, LogId, Payload, SnapshotMeta, StoredMembership, Term, Types,
-};
+use crate::types::{CommittedLeaderId, EntryPayload, LogId, Payload, SnapshotMeta, StoredMembership, Types};
 
 /// How long to wait before a snapshot that could not be written is tried again.
 const SAVE_RETRY: Duration = Duration::from_secs(1);

@@ -5,6 +5,7 @@ use std::collections::VecDeque;
 use std::sync::Arc;
 
 use bytes::{Bytes, BytesMut};
+use onsale_map::{GroupId, NodeId, ROOT_GROUP, Term};
 use openraft::AsyncRuntime;
 use openraft::errors::ClientWriteError;
 use openraft::raft::ClientWriteResult;
@@ -21,7 +22,7 @@ use crate::log::Log;
 use crate::metrics::GroupMetrics;
 use crate::permit::Permit;
 use crate::responder::Callback;
-use crate::types::{CommittedLeaderId, GroupId, NodeId, Payload, ROOT_GROUP, Term, Types};
+use crate::types::{CommittedLeaderId, Payload, Types};
 
 /// The maximum number of proposals to take from the queue at once.
 const RECV_MAX: usize = 1024;

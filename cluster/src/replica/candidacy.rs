@@ -12,10 +12,11 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
 
+use onsale_map::GroupId;
+
 use crate::bugs::{Bug, planted};
 use crate::data_dir::DataDir;
 use crate::snapshot::SnapshotStore;
-use crate::types::GroupId;
 
 /// The replica consults this before each vote, and its leadership watcher keeps it up to date.
 pub(super) struct Candidacy {

@@ -9,6 +9,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use onsale_map::{GroupId, NodeId};
 use openraft::async_runtime::WatchReceiver;
 use openraft::metrics::RaftServerMetrics;
 use openraft::raft::TransferLeaderRequest;
@@ -19,7 +20,7 @@ use super::adapter::Adapter;
 use super::candidacy::Candidacy;
 use crate::data_dir::Identity;
 use crate::network::peers::{PeerLink, Peers};
-use crate::types::{GroupId, NodeId, Types};
+use crate::types::Types;
 
 /// The number of pre-votes that a follower starts. The first may fail if the others have not yet noticed the loss.
 const ATTEMPTS: usize = 3;

@@ -4,9 +4,8 @@
 
 use std::sync::{Mutex, MutexGuard, PoisonError};
 
+use onsale_map::NodeId;
 use tokio::time::Instant;
-
-use crate::types::NodeId;
 
 pub(crate) struct Freshness(Mutex<State>);
 

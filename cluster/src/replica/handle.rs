@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use bytes::Bytes;
+use onsale_map::{GroupId, NodeId, Term};
 use tokio::sync::{mpsc, oneshot, watch};
 
 use crate::group::{BarrierFailure, Group, Leadership, ProposeReply};
-use crate::types::{GroupId, NodeId, Term};
 
 /// The maximum number of proposals that may wait for the batcher.
 const PROPOSALS_MAX: usize = 4_096;

@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use onsale_map::{GroupId, NodeId, Term};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::Fatal;
 use openraft::{AsyncRuntime, Instant as _, ServerState};
@@ -22,7 +23,7 @@ use crate::components::Halt;
 use crate::group::Leadership;
 use crate::machine::Machine;
 use crate::metrics::GroupMetrics;
-use crate::types::{GroupId, NodeId, Term, Types};
+use crate::types::Types;
 
 struct Observation {
     leader: Option<NodeId>,

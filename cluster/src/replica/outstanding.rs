@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 
+use onsale_map::Term;
 use tokio::time::Instant;
 
 use super::slots::Slot;
 use crate::bugs::{Bug, planted};
 use crate::group::{ProposalOutcome, ProposeReply};
-use crate::types::Term;
 
 #[derive(Default)]
 pub(crate) struct PendingProposals {

@@ -6,6 +6,7 @@ use std::sync::{Arc, Mutex, PoisonError, Weak};
 
 use async_trait::async_trait;
 use futures::stream::{BoxStream, StreamExt};
+use onsale_map::{GroupId, NodeId};
 use openraft::async_runtime::WatchReceiver;
 use openraft::errors::{ClientWriteError, InitializeError, RaftError};
 use openraft::raft::{AppendEntriesRequest, AppendError, TransferLeaderRequest, VoteRequest, VoteResponse};
@@ -41,7 +42,7 @@ use crate::network::heartbeat_acks::HeartbeatAcks;
 use crate::network::peers::Peers;
 use crate::network::rivals::Rivals;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
-use crate::types::{GroupId, LogId, Membership, NodeId, Peer, SnapshotMeta, Types, Vote};
+use crate::types::{LogId, Membership, Peer, SnapshotMeta, Types, Vote};
 use crate::wire::{Append, AppendRefused, AppendResult, Ballot, BallotResult};
 
 type Raft<R> = openraft::Raft<Types<R>, Adapter>;

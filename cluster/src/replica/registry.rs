@@ -5,9 +5,9 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use arc_swap::ArcSwap;
+use onsale_map::{GroupId, NodeId, ROOT_GROUP, Term};
 
 use super::{Replica, ReplicaState};
-use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
 
 /// The backlog above which a replica counts as lagging. A healthy one stays below it.
 const BACKLOG_MAX: u64 = 64;

@@ -2,9 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use onsale_map::{GroupId, NodeId, Term};
 use openraft::{RaftMetrics, ServerState};
 
-use crate::types::{GroupId, NodeId, Term, Types};
+use crate::types::Types;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum ReplicaState {

@@ -2,11 +2,12 @@
 
 use std::io;
 
+use onsale_map::GroupId;
+
 use super::format::{CHUNK_BYTES, DecodeError, Encoder, Head, Verifier};
 use crate::bugs::{Bug, planted};
 use crate::disk::File;
 use crate::machine::Captured;
-use crate::types::GroupId;
 
 /// A large file is synced in steps, because the log's syncs would wait behind one long flush.
 const SYNC_BYTES: u64 = 16 << 20;

@@ -22,14 +22,15 @@ use std::io::{self, Write as _};
 
 use bytes::{Buf as _, Bytes};
 use futures::TryStreamExt as _;
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::level::{Level, UnsupportedLevel};
+use onsale_map::{GroupId, level};
 use prost::Message;
 use xxhash_rust::xxh3::Xxh3;
 use zstd::stream::raw::{self, InBuffer, Operation as _, OutBuffer};
 
-use crate::level::{self, Level, UnsupportedLevel};
 use crate::machine::ByteStream;
-use crate::types::{GroupId, SnapshotMeta};
+use crate::types::SnapshotMeta;
 use crate::wire;
 
 const MAGIC: &[u8; 8] = b"ONSALESN";

@@ -5,11 +5,11 @@ use std::io;
 use std::sync::Arc;
 
 use bytes::Bytes;
+use onsale_map::GroupId;
 
 use super::store::{SnapshotFile, SnapshotStore, TEMP_SUFFIX, TempFile, recreate};
 use crate::bugs::{Bug, planted};
 use crate::disk::File;
-use crate::types::GroupId;
 
 pub(crate) struct IncomingSnapshot {
     store: SnapshotStore,

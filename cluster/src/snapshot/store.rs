@@ -10,16 +10,18 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use bytes::Bytes;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_map::level::Level;
+use onsale_map::{GroupId, level};
 use tokio::sync::{mpsc, oneshot};
 
 use super::format::{self, CHUNK_BYTES, DecodeError, Encoder};
 use super::{IncomingSnapshot, chunks};
 use crate::components::{Components, WorkerSpawner};
 use crate::disk::{Disk, File};
-use crate::level::{self, Level, SharedLevel};
 use crate::machine::{ByteStream, Captured};
 use crate::restore::MetadataFile;
-use crate::types::{GroupId, SnapshotMeta};
+use crate::shared_level::SharedLevel;
+use crate::types::SnapshotMeta;
 
 type Job = Box<dyn FnOnce(Arc<dyn Disk>) -> BoxFuture<'static, ()> + Send>;
 

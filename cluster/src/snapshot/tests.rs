@@ -5,14 +5,15 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::TryStreamExt as _;
 use futures::future::BoxFuture;
+use onsale_map::level;
 
 use super::format::{self, CHUNK_BYTES, DecodeError, Head, Verifier};
 use super::*;
 use crate::components::{Components, Halt, WorkerSpawner};
 use crate::disk::memory::MemoryDisk;
-use crate::level::{self, SharedLevel};
 use crate::machine::{Captured, MachineError, in_one_piece, read_to_end};
 use crate::production::{NoScope, SystemWallClock, Tcp};
+use crate::shared_level::SharedLevel;
 use crate::types::{CommittedLeaderId, LogId, Membership, Peer, SnapshotMeta, StoredMembership};
 
 const GROUP: u32 = 3;

@@ -5,20 +5,21 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use onsale_proto::log::v1::PutUpload;
+use onsale_log::v1::PutUpload;
+use onsale_map::pictures::{is_id, is_intact};
+use onsale_map::{FileReader, Map, UploadFiles, Uploads};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant};
 
 use super::metrics::UploadMetrics;
-use super::{SUFFIX, file_name, is_id, is_intact};
+use super::{SUFFIX, file_name};
 use crate::components::Components;
 use crate::disk::Disk;
-use crate::map::{Map, Uploads};
 
 const QUEUE_LEN: usize = 16;
 /// The file that is being written.
@@ -30,16 +31,6 @@ pub(crate) struct Files {
     directory: Arc<Directory>,
     reader: Queue,
     writer: Queue,
-}
-
-/// Lets the published maps read their node's files, for as long as it runs.
-#[derive(Clone, Default)]
-pub(crate) struct FileReader(Arc<OnceLock<Weak<Directory>>>);
-
-impl FileReader {
-    pub(crate) fn read(&self, upload: &PutUpload) -> Option<Bytes> {
-        self.0.get()?.upgrade()?.read(upload).now_or_never()?
-    }
 }
 
 struct Directory {
@@ -72,7 +63,7 @@ impl Files {
         });
         let directory =
             Arc::new(Directory { snapshot_disk: components.snapshot_disk.clone(), index: Mutex::default(), metrics });
-        for_maps.0.get_or_init(|| Arc::downgrade(&directory));
+        for_maps.attach(&directory);
         Files { directory, reader, writer }
     }
 
@@ -95,7 +86,7 @@ impl Files {
 
     /// Works like `read`, on the caller's thread.
     pub(crate) fn read_blocking(&self, upload: &PutUpload) -> Option<Bytes> {
-        self.directory.read(upload).now_or_never()?
+        self.directory.read_blocking(upload)
     }
 
     /// Verifies a picture and stores it durably, unless fewer than `reserve_bytes` are free.
@@ -127,6 +118,12 @@ impl Files {
     /// Restarts the grace period of all unlisted files.
     pub(crate) fn postpone_deletions(&self) {
         self.directory.index().unlisted.clear();
+    }
+}
+
+impl UploadFiles for Directory {
+    fn read_blocking(&self, upload: &PutUpload) -> Option<Bytes> {
+        self.read(upload).now_or_never()?
     }
 }
 

@@ -1,8 +1,8 @@
 //! Metrics of the quotas for uploads, and of this node's files.
 
+use onsale_map::Map;
 use prometheus::{Gauge, IntCounter, IntGauge, Registry};
 
-use crate::map::Map;
 use crate::metrics::register;
 
 pub(crate) struct UploadMetrics {

@@ -9,7 +9,8 @@ use std::ops::Range;
 
 use onsale_cluster::disk::memory::MemoryDisk;
 use onsale_cluster::log::Log;
-use onsale_cluster::types::{GroupId, Vote};
+use onsale_cluster::types::Vote;
+use onsale_map::GroupId;
 use openraft::storage::RaftLogStorage;
 
 use crate::log::support::{

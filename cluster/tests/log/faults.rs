@@ -7,7 +7,8 @@ use std::time::Duration;
 
 use onsale_cluster::disk::memory::{Faults, MemoryDisk};
 use onsale_cluster::log::Log;
-use onsale_cluster::types::{GroupId, Vote};
+use onsale_cluster::types::Vote;
+use onsale_map::GroupId;
 use openraft::storage::RaftLogStorage;
 use tokio::time::timeout;
 

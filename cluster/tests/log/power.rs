@@ -6,7 +6,8 @@ use std::time::Duration;
 
 use futures::FutureExt;
 use onsale_cluster::disk::memory::{Faults, MemoryDisk};
-use onsale_cluster::types::{Entry, GroupId, LogId, Vote};
+use onsale_cluster::types::{Entry, LogId, Vote};
+use onsale_map::GroupId;
 use openraft::storage::RaftLogStorage;
 use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};

@@ -144,7 +144,7 @@ async fn a_forgotten_group_does_not_vote_twice_in_a_term() {
 async fn root_group_caches_only_its_newest_entries() {
     let disk = MemoryDisk::new(1);
     let log = open(disk.attach(), unmarked_config(LARGE)).await.unwrap();
-    let mut root: Store = log.group(onsale_cluster::types::ROOT_GROUP);
+    let mut root: Store = log.group(onsale_map::ROOT_GROUP);
     append(&mut root, entries(1, 0, 300)).await.unwrap();
     append(&mut root, entries(1, 300, 1)).await.unwrap();
     let calls = disk.calls();

@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use onsale_cluster::disk::memory::MemoryDisk;
 use onsale_cluster::node::{AdminFailure, Exclusion};
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_map::{GroupId, NodeId, ROOT_GROUP};
 
 use crate::nodes::harness::{Harness, TIMEOUT, address};
 

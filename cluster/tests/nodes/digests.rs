@@ -3,10 +3,10 @@
 use onsale_cluster::disk::memory::{Faults, MemoryDisk};
 use onsale_cluster::group::ProposalOutcome;
 use onsale_cluster::node::{AdminFailure, StartFailure};
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
 use onsale_cluster::{Config, DigestStatus, ReplicaState};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{MapSnapshot, PutPartner};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{MapSnapshot, PutPartner};
+use onsale_map::{GroupId, NodeId, ROOT_GROUP};
 use prost::Message as _;
 
 use crate::nodes::harness::{Harness, propose};

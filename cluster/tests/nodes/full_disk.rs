@@ -6,8 +6,8 @@ use std::cell::Cell;
 
 use onsale_cluster::disk::memory::Faults;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_proto::log::v1::PutPartner;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutPartner;
+use onsale_log::v1::map_change::Change;
 
 use crate::nodes::harness::Harness;
 

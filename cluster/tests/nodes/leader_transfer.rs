@@ -4,7 +4,7 @@
 
 use onsale_cluster::Config;
 use onsale_cluster::node::AdminFailure;
-use onsale_cluster::types::{GroupId, NodeId, Term};
+use onsale_map::{GroupId, NodeId, Term};
 
 use crate::nodes::harness::Harness;
 

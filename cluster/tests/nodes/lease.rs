@@ -9,9 +9,9 @@ use std::time::{Duration, Instant};
 
 use async_trait::async_trait;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_cluster::node::AcceptedLoss;
 use onsale_cluster::witness::{Succession, Witness};
 use onsale_cluster::{Config, SalesStop};
+use onsale_map::AcceptedLoss;
 
 use crate::nodes::harness::{Harness, address};
 

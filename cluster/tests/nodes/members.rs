@@ -4,10 +4,9 @@
 //! of it is in progress.
 
 use onsale_cluster::ReplicaState;
-use onsale_cluster::map::NodeState;
-use onsale_cluster::types::ROOT_GROUP;
-use onsale_proto::log::v1::PutGroup;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutGroup;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{NodeState, ROOT_GROUP};
 
 use crate::nodes::harness::{Harness, address};
 

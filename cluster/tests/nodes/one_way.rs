@@ -6,7 +6,7 @@ use std::thread::sleep;
 use std::time::Duration;
 
 use onsale_cluster::group::Leadership;
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
+use onsale_map::{GroupId, NodeId, ROOT_GROUP};
 use tokio::time::Instant;
 
 use crate::nodes::harness::{Harness, address};

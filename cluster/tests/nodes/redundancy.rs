@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use onsale_cluster::node::Exclusion;
-use onsale_cluster::types::{NodeId, ROOT_GROUP};
+use onsale_map::{NodeId, ROOT_GROUP};
 
 use crate::nodes::harness::{Harness, address};
 

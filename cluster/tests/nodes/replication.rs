@@ -5,12 +5,12 @@
 
 use onsale_cluster::components::WallClock as _;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_cluster::level::HIGHEST;
-use onsale_cluster::map::MapRejection::UnknownGroup;
 use onsale_cluster::node::MapFailure;
-use onsale_cluster::types::ROOT_GROUP;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutPartner, ReserveSale};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PutPartner, ReserveSale};
+use onsale_map::MapRejection::UnknownGroup;
+use onsale_map::ROOT_GROUP;
+use onsale_map::level::HIGHEST;
 
 use crate::nodes::harness::{Harness, RaftRuntime, propose};
 

@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, Instant};
 
-use onsale_cluster::types::{GroupId, NodeId};
 use onsale_cluster::{GroupStatus, ReplicaState};
+use onsale_map::{GroupId, NodeId};
 
 use crate::nodes::harness::{Harness, address};
 

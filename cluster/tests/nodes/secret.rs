@@ -2,8 +2,8 @@
 
 use hyper_util::rt::TokioIo;
 use onsale_cluster::components::Net;
-use onsale_proto::cluster::v1::GetClockRequest;
-use onsale_proto::cluster::v1::peer_service_client::PeerServiceClient;
+use onsale_log::peer::v1::GetClockRequest;
+use onsale_log::peer::v1::peer_service_client::PeerServiceClient;
 use tonic::transport::Endpoint;
 use tonic::{Code, Request};
 use tower::service_fn;

@@ -8,10 +8,11 @@ use std::collections::BTreeSet;
 
 use onsale_cluster::Config;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_cluster::node::{AcceptedLoss, StartFailure};
+use onsale_cluster::node::StartFailure;
 use onsale_cluster::restore::StandaloneRoot;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{MapChange, MapEntry, ReserveSale, SaleState, SetSaleState};
+use onsale_map::AcceptedLoss;
 use prost::Message as _;
 
 use crate::nodes::harness::{Harness, address};

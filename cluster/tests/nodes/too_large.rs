@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use tokio::sync::oneshot;
 
 use crate::nodes::harness::Harness;

@@ -9,7 +9,7 @@ use futures::future::BoxFuture;
 use onsale_cluster::group::Group;
 use onsale_cluster::machine::{Committed, Encode, Machine, MachineError};
 use onsale_cluster::node::Machines;
-use onsale_cluster::types::{GroupId, Term};
+use onsale_map::{GroupId, Term};
 
 #[derive(Default)]
 pub struct TestMachines {

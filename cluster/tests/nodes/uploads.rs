@@ -1,9 +1,10 @@
 //! Tests that the files of uploads are replicated, repaired, migrated and deleted.
 
-use onsale_cluster::types::{NodeId, ROOT_GROUP};
-use onsale_cluster::uploads::{UploadFailure, file_name, id_of};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutProfile, PutUpload, UploadSettings};
+use onsale_cluster::uploads::{UploadFailure, file_name};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PutProfile, PutUpload, UploadSettings};
+use onsale_map::pictures::id_of;
+use onsale_map::{NodeId, ROOT_GROUP};
 
 use crate::nodes::harness::Harness;
 use crate::nodes::redundancy::{all_vote, join};

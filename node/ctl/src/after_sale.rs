@@ -6,14 +6,13 @@
 use std::path::PathBuf;
 
 use clap::Subcommand;
+use onsale_api::requests::{CancelEvent, Goodwill, Postpone, TakeBack, TestMessage, Through, VoidTickets};
 use onsale_api::responses::Applied;
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
 
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
-use crate::{Output, tables, unchanged};
+use crate::{Output, api, tables, unchanged};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
@@ -177,10 +176,9 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
         AfterSaleCommand::Returns(verb) => returns(client, verb)?,
         AfterSaleCommand::Policy(Policy::Set { event, file, reset }) => {
             let text = file.as_deref().map(crate::files::read_policy).transpose()?.unwrap_or_default().into_bytes();
-            let path = format!("/v1/events/{event}/policy");
-            let target = if reset { format!("{path}?reset=true") } else { path.clone() };
+            let set = api::SetPolicy { event_id: event, query: api::PolicyQuery { reset }, file: text.into() };
             let (applied, is_same) =
-                unchanged::run_and_compare(client, &path, || client.put_text::<Applied>(&target, text))?;
+                unchanged::run_and_compare(client, &api::GetPolicy { event_id: event }, || client.send(&set))?;
             crate::terminal::warn(&applied.warnings);
             // The same text can have a new effect, because it refers to the price list and to partners.
             let outcome =
@@ -189,7 +187,7 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             Output::new(&applied, text)?
         }
         AfterSaleCommand::Policy(Policy::Show { event }) => {
-            let response: Value = client.get(&format!("/v1/events/{event}/policy"))?;
+            let response = client.json(&api::GetPolicy { event_id: event })?;
             let source = response["source"].as_str().filter(|it| !it.is_empty());
             let text = source.unwrap_or("# The event has no policy.");
             Output::new(&response, text.into())?
@@ -197,21 +195,18 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
         AfterSaleCommand::CheckIns { event } => {
             let conflicts = ("conflicts", "ticket reason gate at earlier_gate earlier_at");
             report(
-                client.get(&format!("/v1/events/{event}/gate"))?,
+                client.json(&api::GetGateReport { event_id: event })?,
                 "tickets entered inside",
                 &[("areas", "name inside"), conflicts],
             )
         }
         AfterSaleCommand::Notifications(Notifications::Show { event }) => undelivered::show(client, event)?,
         AfterSaleCommand::Notifications(Notifications::Resend { messages, to }) => {
-            undelivered::resolve(client, "resend", "queued for delivery", messages, to)?
+            undelivered::resend(client, messages, to)?
         }
-        AfterSaleCommand::Notifications(Notifications::Dismiss(messages)) => {
-            undelivered::resolve(client, "dismiss", "dismissed", messages, None)?
-        }
+        AfterSaleCommand::Notifications(Notifications::Dismiss(messages)) => undelivered::dismiss(client, messages)?,
         AfterSaleCommand::Notifications(Notifications::Test { to, destination }) => {
-            let body = json!({ "to": to, "destination": destination });
-            let sent: onsale_api::responses::TestMessageSent = client.post("/v1/notifications/test", &body)?;
+            let sent = client.send(&api::SendTestMessage { body: TestMessage { to: to.clone(), destination } })?;
             let text = format!(
                 "destination {:?} accepted a test message to {to} from node {}",
                 sent.destination, sent.node_id
@@ -219,19 +214,16 @@ pub fn run(client: &Client, noun: AfterSaleCommand) -> anyhow::Result<Output> {
             Output::new(&sent, text)?
         }
         AfterSaleCommand::Notifications(Notifications::Redeliver { event, destination, through }) => {
-            let destination = percent_encode(&destination);
-            let path = format!("/v1/events/{event}/notifications/{destination}/redeliver");
-            client.call("POST", &path, &json!({ "through": through }))?;
+            client.execute(&api::RedeliverMessages { event_id: event, destination, body: Through { through } })?;
             run(client, AfterSaleCommand::Notifications(Notifications::Show { event }))?
         }
         AfterSaleCommand::Unusual { event, reviewed } => {
-            let path = format!("/v1/events/{event}/unusual");
-            let before: Option<Value> = reviewed.and_then(|_| client.get(&path).ok());
+            let list = || client.json(&api::ListUnusualOrders { event_id: event });
+            let before = reviewed.and_then(|_| list().ok());
             if let Some(through) = reviewed {
-                let body = json!({ "through": through });
-                client.call("POST", &format!("{path}/review"), &body)?;
+                client.execute(&api::ReviewUnusualOrders { event_id: event, body: Through { through } })?;
             }
-            let after: Value = client.get(&path)?;
+            let after = list()?;
             let is_same = before.as_ref() == Some(&after);
             report(after, "waiting", &[("orders", "number order_id at detail")])
                 .unchanged_if(is_same, "those orders were already reviewed")
@@ -243,16 +235,10 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
     // `fate` says whether the event is postponed or cancelled, and `orders_to_go` counts the orders left to refund.
     let fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
-    let change_order = |event: u64, order: &str, action: &str, body: Value, outcome: &str| {
-        let order = percent_encode(order);
-        let path = format!("/v1/events/{event}/orders/{order}/{action}");
-        let applied: Applied = client.post(&path, &body)?;
-        Output::new(&applied, tables::applied(&applied, outcome))
-    };
+    let show = |applied: Applied, outcome: &str| Output::new(&applied, tables::applied(&applied, outcome));
     let response = match verb {
         Returns::Show { event, order: Some(order) } => {
-            let order = percent_encode(&order);
-            let response = client.get(&format!("/v1/events/{event}/orders/{order}"))?;
+            let response = client.json(&api::GetOrder { event_id: event, order_id: parameter("order_id", &order)? })?;
             let fields = "state total resale_premium returned refund_due refunded refund_owed kept refundable \
                  resale_profit is_disputed";
             let columns = "number ticket_type place price holder entries is_blocked";
@@ -260,37 +246,40 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
             return Ok(report(response, fields, &lists));
         }
         Returns::Refund { event, order, places, reason } => {
-            let body = json!({ "places": places, "reason": reason });
-            return change_order(event, &order, "refund", body, "refund accepted");
+            let refund = api::RefundOrder {
+                event_id: event,
+                order_id: parameter("order_id", &order)?,
+                body: TakeBack { places, reason },
+            };
+            return show(client.send(&refund)?, "refund accepted");
         }
         Returns::Goodwill { event, order, amount, reason, repeat } => {
-            let mut body = json!({ "amount": amount, "reason": reason });
-            // Nodes of 0.4 refuse the field.
-            if repeat {
-                body["repeat"] = true.into();
-            }
-            return change_order(event, &order, "goodwill", body, "refund accepted");
+            let grant = api::GrantGoodwill {
+                event_id: event,
+                order_id: parameter("order_id", &order)?,
+                body: Goodwill { amount, reason, repeat },
+            };
+            return show(client.send(&grant)?, "refund accepted");
         }
         Returns::Void { event, order, places, reason, single_date } => {
-            let mut body = json!({ "places": places, "reason": reason });
-            // Nodes of 0.4 refuse the field.
-            if single_date {
-                body["single_date"] = true.into();
-            }
-            return change_order(event, &order, "void", body, "cancelled without a refund");
+            let void = api::VoidOrder {
+                event_id: event,
+                order_id: parameter("order_id", &order)?,
+                body: VoidTickets { places, reason, single_date },
+            };
+            return show(client.send(&void)?, "cancelled without a refund");
         }
-        Returns::Show { event, order: None } => client.get(&format!("/v1/events/{event}/returns"))?,
+        Returns::Show { event, order: None } => client.json(&api::GetReturns { event_id: event })?,
         Returns::Postpone { event, to, answer_until } => {
-            let body = json!({ "starts_at": to, "answer_until": answer_until });
-            let path = format!("/v1/events/{event}");
+            let postpone = api::PostponeEvent { event_id: event, body: Postpone { starts_at: to, answer_until } };
             let (response, is_same) =
-                unchanged::run_and_compare(client, &path, || client.post::<Value>(&format!("{path}/postpone"), &body))?;
+                unchanged::run_and_compare(client, &api::get_event(event), || client.json(&postpone))?;
             let mut output = report(response, fields, &[]);
             output.table += "\nNo order is refunded automatically. Buyers can request a refund until the deadline.";
             return Ok(output.unchanged_if(is_same, "the event was already postponed with these times"));
         }
         Returns::CancelEvent { event, name } => {
-            client.post(&format!("/v1/events/{event}/cancel"), &json!({ "name": name }))?
+            client.json(&api::CancelEvent { event_id: event, body: CancelEvent { name } })?
         }
     };
     Ok(report(response, fields, &[]))

@@ -1,13 +1,15 @@
 //! `onsale ctl agents`: decides who sells an organiser's events.
 
 use clap::{Args, Subcommand};
-use onsale_api::agents::{AgentPayment, SellerTerms};
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use onsale_api::agents::{
+    AgentPayment, ExcludePartner, InviteAgent, MarkShop, RestrictSellers, SellerScope, SellerTerms,
+};
+use onsale_api::profile::OrganiserQuery;
+use serde_json::json;
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Args, Debug)]
 pub struct Owner {
@@ -104,33 +106,31 @@ pub enum Verb {
 }
 
 impl Owner {
-    fn path(&self, tail: &str) -> String {
-        match &self.organiser {
-            Some(name) => format!("/v1/agents{tail}?organiser={}", percent_encode(name)),
-            None => format!("/v1/agents{tail}"),
-        }
+    fn query(self) -> OrganiserQuery {
+        OrganiserQuery { organiser: self.organiser }
     }
 }
 
 impl Dates {
-    fn path(&self, tail: &str) -> String {
-        format!("/v1/events/{}/sellers{tail}?series={}", self.event, self.series)
+    fn scope(&self) -> SellerScope {
+        SellerScope { series: self.series }
     }
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
-    let (method, path, body) = match verb {
+    match verb {
         Verb::List(owner) => {
             let columns = "partner_id name is_own is_excluded series_ids event_ids";
-            return Ok(report(client.get(&owner.path(""))?, "", &[("agents", columns)]));
+            return Ok(report(client.json(&api::ListAgents { query: owner.query() })?, "", &[("agents", columns)]));
         }
         Verb::Show { event } => {
             let columns = "partner_id name may_sell invited_to allotment used percent per_ticket";
-            let sellers = client.get(&format!("/v1/events/{event}/sellers"))?;
+            let sellers = client.json(&api::ListSellers { event_id: event })?;
             return Ok(report(sellers, "invited_only", &[("sellers", columns)]));
         }
         Verb::Invite { name, email, owner } => {
-            let invited: Value = client.post(&owner.path(""), &json!({ "name": name, "email": email }))?;
+            let body = InviteAgent { name, email, language: String::new(), console_url: String::new() };
+            let invited = client.json(&api::InviteToAgent { query: owner.query(), body })?;
             let (partner, sent) = (&invited["partner_id"], &invited["invitation"]);
             let link = sent["link"].as_str().unwrap_or_default();
             let text = format!("partner: {partner}\nemailed: {}\nlink: {link}", sent["emailed"]);
@@ -140,17 +140,33 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             // A node that has not been upgraded yet keeps them only with these flags.
             terms.keep_allotment |= terms.allotment.is_none();
             terms.keep_commission |= terms.percent.is_none() && terms.per_ticket.is_none();
-            ("PUT", dates.path(&format!("/{partner}")), json!(terms))
+            client.execute(&api::InviteSeller {
+                event_id: dates.event,
+                partner_id: partner,
+                query: dates.scope(),
+                body: terms,
+            })
         }
-        Verb::Paid { event, payment } => ("POST", format!("/v1/events/{event}/agent-payments"), json!(payment)),
-        Verb::Withdraw { dates, partner } => ("DELETE", dates.path(&format!("/{partner}")), Value::Null),
-        Verb::Restrict { dates, undo } => ("PUT", dates.path(""), json!({ "invited_only": !undo })),
-        Verb::Exclude { partner, undo, owner } => {
-            ("PUT", owner.path(&format!("/{partner}/exclusion")), json!({ "is_excluded": !undo }))
+        Verb::Paid { event, payment } => client.execute(&api::RecordAgentPayment { event_id: event, body: payment }),
+        Verb::Withdraw { dates, partner } => {
+            client.execute(&api::WithdrawSeller { event_id: dates.event, partner_id: partner, query: dates.scope() })
         }
-        Verb::Remove { partner, owner } => ("DELETE", owner.path(&format!("/{partner}")), Value::Null),
-        Verb::Shop { partner, undo } => ("PUT", format!("/v1/partners/{partner}/shop"), json!({ "is_shop": !undo })),
-    };
-    client.call(method, &path, &body)?;
+        Verb::Restrict { dates, undo } => client.execute(&api::RestrictSellers {
+            event_id: dates.event,
+            query: dates.scope(),
+            body: RestrictSellers { invited_only: !undo },
+        }),
+        Verb::Exclude { partner, undo, owner } => client.execute(&api::SetPartnerExclusion {
+            partner_id: partner,
+            query: owner.query(),
+            body: ExcludePartner { is_excluded: !undo },
+        }),
+        Verb::Remove { partner, owner } => {
+            client.execute(&api::RemoveAgent { partner_id: partner, query: owner.query() })
+        }
+        Verb::Shop { partner, undo } => {
+            client.execute(&api::MarkShopPartner { partner_id: partner, body: MarkShop { is_shop: !undo } })
+        }
+    }?;
     Output::new(&json!({}), "saved".to_owned())
 }

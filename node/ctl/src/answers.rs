@@ -1,11 +1,11 @@
 //! `orders answers`: shows and corrects an order's answers to the event's questions.
 
+use onsale_api::privacy::answers::NewAnswer;
 use onsale_api::requests;
-use onsale_api::text::id_text;
-use serde_json::{Value, json};
+use onsale_core::ids::OrderId;
 
-use crate::Output;
 use crate::client::Client;
+use crate::{Output, api};
 
 #[derive(clap::Args, Debug)]
 pub struct Args {
@@ -25,12 +25,12 @@ pub struct Args {
 }
 
 pub fn run(client: &Client, args: &Args) -> anyhow::Result<Output> {
-    let path = format!("/v1/events/{}/orders/{}/answers", args.event, id_text(requests::id("order", &args.order)?));
-    if let Some(id) = &args.question {
-        let answer = json!({ "question_id": id, "place": args.place.unwrap_or(0), "value": args.value });
-        client.patch::<Value>(&path, &json!({ "answers": [answer] }))?;
+    let (event_id, order_id) = (args.event, OrderId(requests::id("order", &args.order)?));
+    if let Some((question_id, value)) = args.question.clone().zip(args.value.clone()) {
+        let answers = vec![NewAnswer { question_id, place: args.place.unwrap_or(0), value }];
+        client.execute(&api::CorrectAnswers { event_id, order_id, body: api::ChangeAnswers { answers } })?;
     }
-    let found: Value = client.get(&path)?;
+    let found = client.json(&api::GetAnswers { event_id, order_id })?;
     let mut text = String::new();
     for answer in found["answers"].as_array().into_iter().flatten() {
         if answer["place"] != 0 {

@@ -10,20 +10,20 @@ mod steps;
 use std::io::{IsTerminal as _, Write as _};
 
 use anyhow::{Context as _, bail};
+use onsale_api::agents::RestrictSellers;
 use onsale_api::performance::Details;
-use onsale_api::requests::{ChangeRules, Note};
-use onsale_api::responses::{Applied, ChangedEvent, EventEntry, EventList, EventSummary};
+use onsale_api::requests::{ChangeEvent, ChangeRules, Note, QueueOptions};
+use onsale_api::responses::{EventEntry, EventList, EventSummary};
 use onsale_api::{local_time, timestamp};
 use onsale_units::Message;
 use serde::Serialize;
-use serde_json::json;
 
 use self::file::{DesiredEvent, EventFile};
 use self::steps::Step;
 use super::args::Apply;
 use super::{Output, events};
 use crate::client::Client;
-use crate::errors;
+use crate::{api, errors};
 
 const UP_TO_DATE: &str = "the file has no changes to apply";
 const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
@@ -135,13 +135,13 @@ fn confirm(plan: &str) -> anyhow::Result<bool> {
 /// name. Fails instead of guessing between several matches, or whether a new name or time means a new event.
 fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
     let get = |event: u64| {
-        let event = client.get(&format!("/v1/events/{event}"))?;
+        let event = client.send(&api::get_event(event))?;
         Ok((Some(event), String::new()))
     };
     if let Some(event) = spec.event {
         return get(event);
     }
-    let EventList { events, .. } = client.get("/v1/events")?;
+    let EventList { events, .. } = client.send(&api::list_events())?;
     let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
     let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
@@ -217,7 +217,7 @@ fn execute(
 ) -> anyhow::Result<u64> {
     let spec = &desired.spec;
     // Without an ID, this is the first step, which creates the event. Its opening is scheduled by a later step.
-    let Some(id) = event else {
+    let Some(event_id) = event else {
         let created = events::create(
             client,
             &events::NewEvent {
@@ -235,54 +235,49 @@ fn execute(
         )?;
         return Ok(created.entry.event_id);
     };
-    let path = format!("/v1/events/{id}");
+    let set_options = |body| client.execute(&api::SetQueueOptions { event_id, body });
     match step {
         Step::Create { .. } => {}
         Step::UpdateDetails { change, .. } => {
-            crate::terminal::warn(&client.patch::<ChangedEvent>(&path, &change)?.warnings)
+            crate::terminal::warn(&client.send(&api::ChangeEvent { event_id, body: *change })?.warnings)
         }
-        Step::Listing(listing) => _ = client.put::<serde_json::Value>(&format!("{path}/listing"), &listing)?,
-        Step::Sellers { invited_only } => {
-            client.call("PUT", &format!("{path}/sellers"), &json!({ "invited_only": invited_only }))?
+        Step::Listing(body) => client.execute(&api::SetListing { event_id, body })?,
+        Step::Sellers { invited_only } => client.execute(&api::RestrictSellers {
+            event_id,
+            query: Default::default(),
+            body: RestrictSellers { invited_only },
+        })?,
+        Step::OpenAt(time) => {
+            let body = ChangeEvent { sale_opens_at: Some(time), ..ChangeEvent::default() };
+            client.execute(&api::ChangeEvent { event_id, body })?
         }
-        Step::OpenAt(time) => _ = client.patch::<EventEntry>(&path, &json!({ "sale_opens_at": time }))?,
         Step::Rules { from, to } => {
-            client.put::<Applied>(&format!("{path}/rules"), &ChangeRules::between(&from, &to))?;
+            client.execute(&api::SetRules { event_id, body: ChangeRules::between(&from, &to) })?;
             events::warn_of_closed_channels(&to);
         }
         Step::Prices { text, .. } => {
-            let applied: Applied = client.put_text(&format!("{path}/prices"), text.into_bytes())?;
-            *warnings = applied.warnings;
+            *warnings = client.send(&api::SetPrices { event_id, file: text.into() })?.warnings;
         }
         Step::Policy(text) => {
-            let applied: Applied = client.put_text(&format!("{path}/policy"), text.into_bytes())?;
-            *warnings = applied.warnings;
+            *warnings =
+                client.send(&api::SetPolicy { event_id, query: Default::default(), file: text.into() })?.warnings;
         }
-        Step::Note(note) => {
-            client.put::<Applied>(&format!("{path}/note"), &Note { note })?;
-        }
-        Step::Season(name) => season::link(client, id, &name)?,
+        Step::Note(note) => client.execute(&api::SetNote { event_id, body: Note { note } })?,
+        Step::Season(name) => season::link(client, event_id, &name)?,
         Step::EnableQueue(queue) => {
             crate::terminal::warn(queue.warning().as_slice());
-            _ = client.post::<serde_json::Value>(&format!("{path}/queue"), &queue)?
+            client.execute(&api::EnableQueue { event_id, body: queue })?
         }
-        Step::MoveQueue(times) => {
-            client.put::<serde_json::Value>(&format!("{path}/queue/times"), &times)?;
-        }
+        Step::MoveQueue(times) => client.execute(&api::RescheduleQueue { event_id, body: times })?,
         Step::Admission(mut settings) => {
             // Somebody may have paused the room while this command waited for a confirmation.
-            let current: onsale_api::responses::Queue = client.get(&format!("{path}/queue"))?;
+            let current = client.send(&api::GetQueue { event_id })?;
             (settings.paused, settings.closed) = (current.paused, current.closed);
-            client.put::<Applied>(&format!("{path}/queue"), &settings)?;
+            client.execute(&api::SetQueue { event_id, body: settings })?;
         }
-        Step::Fair(fair) => {
-            client.put::<Applied>(&format!("{path}/queue/options"), &json!({ "fair": fair }))?;
-        }
-        Step::HighDemand(is_on) => {
-            let body = json!({ "high_demand": is_on });
-            client.put::<Applied>(&format!("{path}/queue/options"), &body)?;
-        }
-        Step::Open => _ = client.post::<Applied>(&format!("{path}/open"), &json!({}))?,
+        Step::Fair(fair) => set_options(QueueOptions { fair: Some(fair), ..QueueOptions::default() })?,
+        Step::HighDemand(is_on) => set_options(QueueOptions { high_demand: Some(is_on), ..QueueOptions::default() })?,
+        Step::Open => client.execute(&api::OpenSale { event_id, query: Default::default() })?,
     }
-    Ok(id)
+    Ok(event_id)
 }

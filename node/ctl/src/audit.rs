@@ -7,14 +7,14 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use clap::Subcommand;
+use onsale_api::audit::line::Line;
+use onsale_api::audit::{Page, Query};
 use onsale_api::ledger;
 use onsale_api::problem::Problem;
-use onsale_audit::export::{self, CHECKPOINTS_PATH, SignedCheckpoint};
-use onsale_audit::line::Line;
-use onsale_audit::search::{Page, Query};
-use serde_json::json;
+use onsale_audit::export;
 
 use super::{Output, tables};
+use crate::api;
 use crate::client::Client;
 
 const ATTEMPTS: u32 = 40;
@@ -39,13 +39,12 @@ pub enum Audit {
 pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
     match verb {
         Audit::Search(query) => {
-            let query = serde_urlencoded::to_string(query)?;
-            let page: Page = client.get(&format!("/v1/audit?{query}"))?;
+            let page = client.send(&api::SearchAudit { query })?;
             Output::new(&page, table(&page))
         }
         Audit::Checkpoint { file } => {
             let signed = write_new(&file, |out| {
-                let signed: SignedCheckpoint = client.post(CHECKPOINTS_PATH, &json!({}))?;
+                let signed = client.send(&api::CreateCheckpoint {})?;
                 out.write_all(signed.checkpoint.as_bytes())?;
                 Ok(signed)
             })?;
@@ -55,7 +54,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
         }
         Audit::Export { file } => {
             write_new(&file, |out| {
-                let signed = client.post(CHECKPOINTS_PATH, &json!({}))?;
+                let signed = client.send(&api::CreateCheckpoint {})?;
                 export::write(&signed, &|path| page(client, path), out)
             })?;
             let verdict = onsale_audit::command::check(&file, &[], None);

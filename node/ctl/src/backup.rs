@@ -6,14 +6,12 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::Subcommand;
-use onsale_api::backup::BackupDestination;
-use serde_json::{Value, json};
+use onsale_api::backup::{BackupDestination, TestBackup};
 
 use super::Output;
+use crate::api;
 use crate::client::Client;
 use crate::reports::report;
-
-const PATH: &str = "/v1/backup";
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -69,14 +67,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
                 secret_access_key: secret.transpose()?.unwrap_or_default(),
                 keep_days,
             };
-            client.put::<Value>(PATH, &destination)?;
+            client.execute(&api::SetBackup { body: destination })?;
         }
-        Verb::Test => client.call("POST", "/v1/backup/test", &json!({}))?,
-        Verb::Stop => client.call("DELETE", PATH, &json!({}))?,
-        Verb::Waive => client.call("POST", "/v1/backup/waiver", &json!({}))?,
+        Verb::Test => client.execute(&api::ProbeBackup { body: TestBackup { destination: None } })?,
+        Verb::Stop => client.execute(&api::StopBackup {})?,
+        Verb::Waive => client.execute(&api::WaiveBackup {})?,
         Verb::RecoveryFile { file } => save_recovery_file(client, &file)?,
     }
-    let mut status: Value = client.get(PATH)?;
+    let mut status = client.json(&api::GetBackup {})?;
     status["location"] = status["destination"]["location"].clone();
     let fields = "state location is_from_file is_on_data_disk complete_until last_drill_at last_failure_at \
         last_failure needs_recovery_file is_unencrypted blocks_sales";
@@ -88,7 +86,7 @@ fn save_recovery_file(client: &Client, path: &Path) -> anyhow::Result<()> {
     let mut options = std::fs::OpenOptions::new();
     let file = options.write(true).create_new(true).mode(0o600).open(path);
     let mut file = file.with_context(|| format!("cannot create {}", path.display()))?;
-    let content = client.post::<Value>("/v1/backup/recovery-file", &json!({}));
+    let content = client.json(&api::CreateRecoveryFile {});
     if content.is_err() {
         std::fs::remove_file(path)?;
     }

@@ -6,13 +6,12 @@ use std::path::PathBuf;
 use anyhow::{Context as _, anyhow, bail};
 use clap::{Args, Subcommand};
 use onsale_statements::statement::Reading;
-use onsale_units::url::percent_encode;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::reports::report;
-use crate::{Output, files, ledger};
+use crate::{Output, api, files, ledger};
 
 const FILE_BYTES_MAX: usize = 64 << 20;
 
@@ -129,15 +128,16 @@ enum Action {
 }
 
 impl Statement {
-    fn query(&self, organiser: Option<&str>) -> anyhow::Result<String> {
-        Ok(serde_urlencoded::to_string((
-            ("dry_run", self.dry_run),
-            ("date_order", &self.date_order),
-            ("currency", &self.currency),
-            ("account", &self.account),
-            ("mapping", self.map.json()?),
-            ("organiser", organiser),
-        ))?)
+    fn options(&self, organiser: Option<String>) -> anyhow::Result<api::StatementOptions> {
+        Ok(api::StatementOptions {
+            dry_run: self.dry_run,
+            date_order: self.date_order.clone(),
+            currency: self.currency.clone(),
+            account: self.account.clone(),
+            mapping: self.map.json()?,
+            organiser,
+            all_events: false,
+        })
     }
 }
 
@@ -151,8 +151,8 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
         BankTransfers::Import(args) => import(client, &args, as_json),
         BankTransfers::Upload { statement, organiser } => {
             let file = files::read_bytes(&statement.file, FILE_BYTES_MAX)?;
-            let path = format!("/v1/bank/statements?{}", statement.query(organiser.as_deref())?);
-            let response: Value = client.with_election_retries().post_text(&path, file)?;
+            let upload = api::UploadBankStatement { query: statement.options(organiser)?, file: file.into() };
+            let response = client.with_election_retries().json(&upload)?;
             let unread = response["unread_events"].as_array().into_iter().flatten();
             let mut failures =
                 Vec::from_iter(unread.map(|it| format!("event {it} did not answer. Upload the file again")));
@@ -161,8 +161,8 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             finish(response, "line booked_on amount outcome reference text detail", failures, as_json)
         }
         BankTransfers::Bookings { all, page, organiser } => {
-            let query = serde_urlencoded::to_string((("all", all), ("page", page), ("organiser", organiser)))?;
-            let mut response: Value = client.get(&format!("/v1/bank/bookings?{query}"))?;
+            let query = api::BookingQuery { organiser, all, page: page.unwrap_or_default() };
+            let mut response = client.json(&api::ListBankBookings { query })?;
             for booking in response["bookings"].as_array_mut().into_iter().flatten() {
                 let orders = booking["orders"].as_array().into_iter().flatten();
                 booking["references"] =
@@ -175,18 +175,26 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             let named = args.event.zip(args.order);
             let found = named.map(|(event, order)| find(client, event, &order, args.amount));
             let (order, amount) = found.transpose()?.unzip();
-            let body = json!({
-                "action": args.action, "organiser": args.organiser, "event_id": args.event, "order_id": order, "amount": amount,
-            });
-            let path = format!("/v1/bank/bookings/{}/decision", percent_encode(&args.booking_id));
-            Ok(report(client.post(&path, &body)?, "booked_on amount unassigned state", &[]))
+            let action = serde_json::from_value(json!(args.action))?;
+            let body = api::BookingDecision {
+                action,
+                organiser: args.organiser,
+                event_id: args.event,
+                order_id: order,
+                amount: amount.flatten(),
+            };
+            let decision = api::DecideBankBooking { booking_id: parameter("booking_id", &args.booking_id)?, body };
+            Ok(report(client.json(&decision)?, "booked_on amount unassigned state", &[]))
         }
         BankTransfers::Record { event, reference, amount, booked_on } => {
             let (order, amount) = find(client, event, &reference, amount)?;
-            let path = format!("/v1/events/{event}/bank-transfers/{order}/receipts");
-            let body = json!({ "amount": amount, "booked_on": booked_on });
+            let record = api::RecordBankReceipt {
+                event_id: event,
+                order_id: parameter("order_id", &order)?,
+                body: api::BankReceipt { amount, booked_on },
+            };
             let fields = "reference state amount received refund_due";
-            Ok(report(client.post(&path, &body)?, fields, &[]))
+            Ok(report(client.json(&record)?, fields, &[]))
         }
     }
 }
@@ -207,18 +215,21 @@ fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) ->
 }
 
 fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Value> {
-    let query = serde_urlencoded::to_string([("search", search)])?;
-    client.get(&format!("/v1/events/{event}/bank-transfers?{query}"))
+    client.json(&api::ListBankTransfers {
+        event_id: event,
+        query: api::BankTransferSearch { search: search.map(str::to_owned) },
+    })
 }
 
 /// Sends the whole statement to each event, and merges their results. A line is unmatched only if no event matched it.
 fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Output> {
     let file = files::read_bytes(&args.statement.file, FILE_BYTES_MAX)?;
-    let (query, mut summary) = (args.statement.query(None)?, json!({}));
+    let mut upload = api::UploadEventStatement { event_id: 0, query: args.statement.options(None)?, file: file.into() };
+    let mut summary = json!({});
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
     for event in ledger::event_ids(client, &args.events, true)? {
-        let path = format!("/v1/events/{event}/bank-transfers/statement?{query}");
-        let mut response: Value = match client.with_election_retries().post_text(&path, file.clone()) {
+        upload.event_id = event;
+        let mut response = match client.with_election_retries().json(&upload) {
             Ok(response) => response,
             Err(error) => {
                 failures.push(format!("event {event}: {error:#}"));

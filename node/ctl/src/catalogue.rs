@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use onsale_api::responses::EventEntry;
 use onsale_api::timestamp;
-use onsale_units::url::percent_encode;
 use serde::Deserialize;
 
+use crate::api;
 use crate::client::Client;
 
 /// The catalogue's events by ID.
@@ -38,8 +38,9 @@ impl Catalogue {
     pub fn read(client: &Client) -> Catalogue {
         let (mut events, mut next) = (BTreeMap::new(), Some(String::new()));
         while let Some(token) = next {
-            let path = format!("/v1/catalogue?page_size=1000&page={}", percent_encode(&token));
-            let Ok(page) = client.get::<Page>(&path) else {
+            let search =
+                api::request::<api::SearchCatalogue>().with_query(&[("page_size", "1000"), ("page", token.as_str())]);
+            let Ok(page) = search.and_then(|it| client.send_request::<Page>(&it)) else {
                 break;
             };
             events.extend(page.events.into_iter().map(|it| (it.event_id, it)));

@@ -14,19 +14,19 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use clap::builder::PossibleValue;
+use onsale_api::operation::ClientOperation;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Redeem, Upload};
 use onsale_auth::secret::random;
 use onsale_auth::trust::Trust;
-use onsale_domain::rejection::Rejection;
+use onsale_core::rejection::Rejection;
 use onsale_tickets::Verdict;
 use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use serde_json::json;
 
 use self::state::State;
 use crate::client::Client;
-use crate::event_names;
-use crate::files;
+use crate::{api, event_names, files};
 
 /// How long to wait for the cluster before deciding offline.
 const TIMEOUT: Duration = Duration::from_millis(1_500);
@@ -78,7 +78,7 @@ const DOCUMENT_BYTES_MAX: usize = 24;
 const DOCUMENT_MARK: char = '+';
 
 struct Gate {
-    path: String,
+    event_id: u64,
     nodes: Vec<Client>,
     /// Encrypts the stored bundle, which it could download anyway.
     api_key: String,
@@ -103,7 +103,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
     let default_dir = || format!("gate-{event}-{encoded_name}").into();
     let dir = args.data_dir.clone().unwrap_or_else(default_dir);
     let gate = Arc::new(Gate {
-        path: format!("/v1/events/{event}/gate"),
+        event_id: event,
         nodes,
         api_key: args.key.clone(),
         state: Mutex::new(State::open(dir, &args.key, event)?),
@@ -268,9 +268,10 @@ impl Gate {
         let mut state = self.state();
         // `state.node` is the index of the node in use, or `None` while the gate is offline.
         if let Some(node) = state.node {
-            let query = if request.number.is_some() { "?typed=true" } else { "" };
-            let path = format!("{}/redeem{query}", self.path);
-            match self.nodes[node].with_timeout(TIMEOUT).post(&path, request) {
+            let typed = [("typed", request.number.is_some().then_some(true))];
+            let redeem =
+                api::RedeemTicket { event_id: self.event_id, body: request.clone() }.write()?.with_query(&typed)?;
+            match self.nodes[node].with_timeout(TIMEOUT).send_request(&redeem) {
                 Ok(verdict) => {
                     state.record(request, &verdict, false)?;
                     return Ok((verdict, false));
@@ -307,7 +308,7 @@ impl Gate {
 
     fn sync_with(&self, node: usize) -> anyhow::Result<()> {
         self.upload(node)?;
-        let bundle = self.nodes[node].get(&format!("{}/bundle", self.path))?;
+        let bundle = self.nodes[node].send_as(&api::GetOfflineBundle { event_id: self.event_id })?;
         let dir = self.state().dir.clone();
         let stored = state::store(&dir, &self.api_key, bundle)?;
         self.state().set_bundle(stored);
@@ -319,8 +320,8 @@ impl Gate {
         loop {
             let upload = Upload { scans: self.state().unsent(), clock_ms: Some(files::now_ms()) };
             let limit = TIMEOUT * 2 + Duration::from_millis(10) * upload.scans.len() as u32;
-            let response: Value =
-                self.nodes[node].with_timeout(limit).post(&format!("{}/scans", self.path), &upload)?;
+            let upload = api::UploadScans { event_id: self.event_id, body: upload };
+            let response = self.nodes[node].with_timeout(limit).json(&upload)?;
             if response["unknown"] != 0 {
                 eprintln!("{} uploaded scans are for tickets that this event does not have", response["unknown"]);
             }
@@ -332,7 +333,7 @@ impl Gate {
             // Scans may have been added during the upload. Check and go online under one lock, so that none is left
             // behind.
             let mut state = self.state();
-            state.sent += upload.scans.len();
+            state.sent += upload.body.scans.len();
             if state.unsent().is_empty() {
                 if state.node.replace(node).is_none() {
                     eprintln!("online at {}", self.nodes[node].url());

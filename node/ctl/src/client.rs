@@ -4,10 +4,12 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{anyhow, bail};
+use onsale_api::operation::{ClientOperation, Outgoing, PathParameter};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::trust::Trust;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
+use serde_json::Value;
 use ureq::http::{Request, Response};
 use ureq::{Agent, Body};
 
@@ -79,7 +81,7 @@ impl Client {
         let request = Request::get(format!("{}/metrics", self.url)).body(())?;
         let mut response = self.run(request).map_err(|error| self.transport_error(&error))?;
         if response.status() == 401 {
-            response = self.send("GET", "/metrics", Vec::new())?;
+            response = self.exchange("GET", "/metrics", &[])?;
         }
         Ok(String::from_utf8(self.read_body(response)?)?)
     }
@@ -102,60 +104,63 @@ impl Client {
         self.idempotency_key.is_some()
     }
 
-    pub fn get<T: DeserializeOwned>(&self, path: &str) -> anyhow::Result<T> {
-        self.read_json(self.send("GET", path, Vec::new())?)
+    /// Sends an operation, and returns its response.
+    pub fn send<O: ClientOperation<Response: DeserializeOwned>>(&self, operation: &O) -> anyhow::Result<O::Response> {
+        self.send_as(operation)
     }
 
-    /// Like `get`, but returns `None` for an error with this reason code.
-    pub(crate) fn get_optional<T: DeserializeOwned>(&self, reason: &str, path: &str) -> anyhow::Result<Option<T>> {
-        match self.read_json(self.send("GET", path, Vec::new())?) {
-            Ok(value) => Ok(Some(value)),
-            Err(error) => match error.downcast_ref::<Problem>() {
-                Some(problem) if problem.reason == reason => Ok(None),
-                _ => Err(error),
-            },
+    /// Like `send`, but returns the JSON as the node sent it, including fields that this release does not know.
+    pub fn json(&self, operation: &impl ClientOperation) -> anyhow::Result<Value> {
+        self.send_as(operation)
+    }
+
+    /// Like `send`, for a caller that has its own type for the response.
+    pub(crate) fn send_as<T: DeserializeOwned>(&self, operation: &impl ClientOperation) -> anyhow::Result<T> {
+        self.send_request(&operation.write()?)
+    }
+
+    /// Like `send`, but returns `None` for an error with this reason code.
+    pub(crate) fn send_optional<O: ClientOperation<Response: DeserializeOwned>>(
+        &self,
+        reason: &str,
+        operation: &O,
+    ) -> anyhow::Result<Option<O::Response>> {
+        match self.send(operation) {
+            Err(error) if error.downcast_ref::<Problem>().is_some_and(|it| it.reason == reason) => Ok(None),
+            result => result.map(Some),
         }
     }
 
+    /// Sends an operation, and discards the response body.
+    pub fn execute(&self, operation: &impl ClientOperation) -> anyhow::Result<()> {
+        self.bytes(operation).map(drop)
+    }
+
+    pub(crate) fn bytes(&self, operation: &impl ClientOperation) -> anyhow::Result<Vec<u8>> {
+        let request = operation.write()?;
+        self.read_body(self.exchange(request.method, &request.path_and_query, &request.body)?)
+    }
+
+    pub(crate) fn send_request<T: DeserializeOwned>(&self, request: &Outgoing) -> anyhow::Result<T> {
+        self.read_json(self.exchange(request.method, &request.path_and_query, &request.body)?)
+    }
+
     pub(crate) fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
-        self.read_body(self.send("GET", path, Vec::new())?)
+        self.read_body(self.exchange("GET", path, &[])?)
     }
 
-    pub fn post<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
-        self.read_json(self.send("POST", path, serde_json::to_vec(body)?)?)
-    }
-
-    /// Like `post`, with a body that is already encoded.
-    pub(crate) fn post_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
-        self.read_json(self.send("POST", path, body)?)
-    }
-
-    pub fn put<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
-        self.read_json(self.send("PUT", path, serde_json::to_vec(body)?)?)
-    }
-
-    /// Like `put`, with a body that is already encoded.
-    pub(crate) fn put_text<T: DeserializeOwned>(&self, path: &str, body: Vec<u8>) -> anyhow::Result<T> {
-        self.read_json(self.send("PUT", path, body)?)
-    }
-
-    pub fn patch<T: DeserializeOwned>(&self, path: &str, body: &impl Serialize) -> anyhow::Result<T> {
-        self.read_json(self.send("PATCH", path, serde_json::to_vec(body)?)?)
-    }
-
-    /// Sends a request and discards the response body.
+    /// Sends a request whose method and path are data, and discards the response body.
     pub fn call(&self, method: &str, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
-        let response = self.send(method, path, serde_json::to_vec(body)?)?;
-        self.read_body(response).map(|_| ())
+        self.read_body(self.exchange(method, path, &serde_json::to_vec(body)?)?).map(drop)
     }
 
     /// Sends a request. With `waits_for_leader`, it retries "no leader" and "unknown outcome" errors for up to
     /// `ELECTION_TIMEOUT`.
-    fn send(&self, method: &str, path: &str, body: Vec<u8>) -> anyhow::Result<Response<Body>> {
+    fn exchange(&self, method: &str, path: &str, body: &[u8]) -> anyhow::Result<Response<Body>> {
         let deadline = Instant::now() + ELECTION_TIMEOUT;
         let mut key = self.idempotency_key.clone();
         loop {
-            let mut response = self.send_once(method, path, &body, key.as_deref())?;
+            let mut response = self.send_once(method, path, body, key.as_deref())?;
             if !self.waits_for_leader || !response.status().is_server_error() || Instant::now() > deadline {
                 return Ok(response);
             }
@@ -232,6 +237,11 @@ impl Client {
     }
 }
 
+/// Parses a user's text for the path parameter `name`. The error is the one that a node would return.
+pub(crate) fn parameter<T: PathParameter>(name: &str, text: &str) -> anyhow::Result<T> {
+    T::parse(name, text).map_err(|problem| errors::for_terminal(problem).into())
+}
+
 /// Returns the cause and the remedy for a failed connection, if the error is a known one.
 fn hint(error: &str) -> &'static str {
     let mentions = |words: &[&str]| words.iter().any(|word| error.contains(word));
@@ -284,7 +294,8 @@ mod tests {
             })
         });
         let client = Client::new(&url, "key", Trust::default(), None).unwrap().with_election_retries();
-        let post = || client.post_text::<u32>("/v1/events", b"end\n".to_vec());
+        let request = Outgoing::new("POST", "/v1/events").with_body("end\n".into());
+        let post = || client.send_request::<u32>(&request);
         assert_eq!(post().unwrap(), 7);
         let error = post().unwrap_err().to_string();
         assert!(error.contains("an election is running"));

@@ -2,12 +2,11 @@
 
 use clap::Subcommand;
 use onsale_api::requests::ConfirmClock;
-use onsale_api::responses::NodeList;
-use serde_json::{Value, json};
+use serde_json::json;
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Clock {
@@ -21,14 +20,13 @@ pub enum Clock {
 }
 
 pub fn run(client: &Client, verb: Option<Clock>) -> anyhow::Result<Output> {
-    let list: NodeList = client.get("/v1/nodes")?;
+    let list = client.send(&api::ListNodes {})?;
     let mut nodes = Vec::new();
     for node in list.nodes {
-        let path = format!("/v1/nodes/{}/clock", node.node_id);
-        nodes.push(match (client.get::<Value>(&path), &verb) {
+        nodes.push(match (client.json(&api::GetClock { node_id: node.node_id }), &verb) {
             (Ok(_), Some(Clock::Confirm { time })) => {
                 let time = time.clone();
-                client.post(&format!("{path}/confirm"), &ConfirmClock { time })?
+                client.json(&api::ConfirmNodeClock { node_id: node.node_id, body: ConfirmClock { time } })?
             }
             (Ok(status), _) => status,
             // One node that is down must not hide the others, or keep them from being confirmed.

@@ -1,13 +1,14 @@
 //! `onsale ctl customers`: finds, merges, corrects, exports and erases an organiser's customers.
 
 use clap::{Args, Subcommand};
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use onsale_api::customers::{CorrectCustomer, CustomerQuery, MergeCustomer};
+use onsale_api::marketing::AssignTags;
+use onsale_api::operation::Id;
 
-use crate::Output;
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::privacy::{render_entries, render_erased};
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -72,44 +73,60 @@ pub struct Customer {
     customer_id: String,
 }
 
+impl Customer {
+    fn id(&self) -> anyhow::Result<Id> {
+        parameter("customer_id", &self.customer_id)
+    }
+}
+
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
-    let path = |it: &Customer| format!("/v1/customers/{}", percent_encode(&it.customer_id));
-    let post =
-        |it: &Customer, action: &str, body: Value| client.post::<Value>(&format!("{}/{action}", path(it)), &body);
     let shown = match verb {
         Verb::List { search, organiser, tag, page } => {
-            let given = [("q", search), ("organiser", organiser), ("tag", tag), ("page", page)].into_iter();
-            let query =
-                Vec::from_iter(given.filter_map(|(name, value)| Some(format!("{name}={}", percent_encode(&value?)))));
-            let list = client.get(&format!("/v1/customers?{}", query.join("&")))?;
+            let query = CustomerQuery { q: search.unwrap_or_default(), organiser, tag, page, ..Default::default() };
+            let list = client.json(&api::SearchCustomers { query })?;
             let columns = "customer_id name email phone organiser";
             return Ok(report(list, "total next_page has_more is_complete", &[("customers", columns)]));
         }
-        Verb::Export(customer) => return post(&customer, "export", json!({})).map(render_entries),
-        Verb::Erase(customer) => return render_erased(post(&customer, "erase", json!({}))?),
+        Verb::Export(customer) => {
+            return client.json(&api::ExportCustomer { customer_id: customer.id()? }).map(render_entries);
+        }
+        Verb::Erase(customer) => {
+            return render_erased(client.json(&api::EraseCustomer { customer_id: customer.id()? })?);
+        }
         Verb::CorrectEmail { customer, email, keep_codes } => {
-            let corrected = post(&customer, "correct-email", json!({ "email": email, "keep_codes": keep_codes }))?;
+            let corrected = client.json(&api::CorrectCustomerEmail {
+                customer_id: customer.id()?,
+                body: CorrectCustomer { email, keep_codes },
+            })?;
             return Ok(report(corrected, "customer_id unchanged", &[]));
         }
         Verb::Show(customer) => customer,
         Verb::Merge { customer, duplicate } => {
-            post(&customer, "merge", json!({ "duplicate_id": duplicate }))?;
+            client.execute(&api::MergeCustomers {
+                customer_id: customer.id()?,
+                body: MergeCustomer { duplicate_id: duplicate },
+            })?;
             customer
         }
         Verb::Tag { customer, add, remove } => {
-            post(&customer, "tags", json!({ "add": add, "remove": remove }))?;
-            let mut details: Value = client.get(&path(&customer))?;
+            client
+                .execute(&api::AssignCustomerTags { customer_id: customer.id()?, body: AssignTags { add, remove } })?;
+            let mut details = client.json(&api::GetCustomer { customer_id: customer.id()? })?;
             return Ok(report(details["marketing"].take(), "", &[("tags", "name by_staff by_rule")]));
         }
         Verb::Unsubscribe(customer) => {
-            return Ok(report(post(&customer, "unsubscribe", json!({}))?, "log_index", &[]));
+            return Ok(report(
+                client.json(&api::UnsubscribeCustomer { customer_id: customer.id()? })?,
+                "log_index",
+                &[],
+            ));
         }
         Verb::Separate(customer) => {
-            post(&customer, "separate", json!({}))?;
+            client.execute(&api::SeparateCustomer { customer_id: customer.id()? })?;
             customer
         }
     };
     let lines = "customer_id organiser name email phone merged has_more is_complete";
     let columns = "at kind event_id event order_id tickets total currency";
-    Ok(report(client.get(&path(&shown))?, lines, &[("history", columns)]))
+    Ok(report(client.json(&api::GetCustomer { customer_id: shown.id()? })?, lines, &[("history", columns)]))
 }

@@ -3,10 +3,9 @@
 
 use anyhow::anyhow;
 use onsale_api::problem::Problem;
-use onsale_api::responses::EventSummary;
 
 use crate::client::Client;
-use crate::events;
+use crate::{api, events};
 
 /// Drops a title that adds nothing, and adds a hint. Titles of server errors stay, because scripts retry on them.
 pub(crate) fn for_terminal(mut problem: Problem) -> Problem {
@@ -59,7 +58,7 @@ pub(crate) fn wrong_state(client: &Client, event: u64, verb: &str, error: anyhow
 pub(crate) fn state_advice(client: &Client, event: u64, phase: &str) -> String {
     // A refusal names the stored phase, which stays open after the sales window.
     let has_closed = || {
-        let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
+        let summary = client.send(&api::get_event(event));
         summary.is_ok_and(|it| it.phase == "closed")
     };
     let (state, verb) = match phase {

@@ -8,10 +8,11 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, bail, ensure};
 use clap::Command;
-use onsale_api::responses::{EventEntry, EventList};
+use onsale_api::responses::EventEntry;
 use onsale_units::text::{Search, same_in_order};
 use unicode_normalization::UnicodeNormalization as _;
 
+use crate::api;
 use crate::catalogue::{local_start, start_ms};
 use crate::client::Client;
 
@@ -83,7 +84,7 @@ pub fn folded(name: &str) -> String {
 
 /// Lists the events that the caller may see, in order to find `name`.
 pub fn list(client: &Client, name: &str) -> anyhow::Result<Vec<EventEntry>> {
-    let list = client.get::<EventList>("/v1/events");
+    let list = client.send(&api::list_events());
     let list = list.with_context(|| format!("cannot look up the event {name:?}"))?;
     Ok(list.events)
 }

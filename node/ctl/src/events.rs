@@ -3,23 +3,20 @@
 use std::path::Path;
 
 use anyhow::{Context as _, bail};
+use onsale_api::operation::ClientOperation;
 use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeRules, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
-use onsale_api::responses::{
-    Applied, Blocked, EventList, EventSummary, Forecast, Moved, PriceDecision, PriceProposal, RecommendationList,
-};
-use onsale_api::revision::EventLayout;
+use onsale_api::responses::{Applied, EventSummary, Moved};
 use onsale_api::section_status::NewSectionStatus;
 use serde::Serialize;
 use serde_json::value::RawValue;
-use serde_json::{Value, json};
 
 use super::args::{Create, Events, RuleChanges, Seats, SetRules};
 use super::{Output, apply, plans, tables};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
 use crate::section_status::set as set_status;
-use crate::{errors, problems};
+use crate::{api, errors, problems};
 
 pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Output> {
     match verb {
@@ -28,7 +25,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             Output::new(&list, tables::problems(&list))
         }
         Events::List { problems: false } => {
-            let list: EventList = client.get("/v1/events")?;
+            let list = client.send(&api::list_events())?;
             let catalogue = Catalogue::read_if(client, !as_json);
             Output::new(&list, tables::events(&list, &catalogue))
         }
@@ -47,7 +44,7 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             set_status(client, selection, NewSectionStatus::Cancelled, keep_passes)
         }
         Events::Show { event } => {
-            let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
+            let summary = client.send(&api::get_event(event))?;
             let mut displayed = summary.clone();
             if !as_json && summary.phase == "closed" && is_cancelled(client, event) {
                 displayed.phase = "cancelled".into();
@@ -57,29 +54,36 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
         Events::Change(change) => crate::performance::change(client, change),
         Events::Listing(edit) => crate::listing::run(client, edit),
         Events::Delete { event } => {
-            client.call("DELETE", &format!("/v1/events/{event}"), &json!({}))?;
+            client.execute(&api::DeleteEvent { event_id: event })?;
             Ok(Output::done(&format!("event {event} was deleted")))
         }
         Events::Open { event, without_prices } => {
-            let route = if without_prices { "open?without_prices=true" } else { "open" };
-            change_phase(client, event, route, "the sale is open")
+            let open = api::OpenSale { event_id: event, query: api::OpenQuery { without_prices } };
+            change_phase(client, event, "open", &open, "the sale is open")
         }
-        Events::Pause { event } => change_phase(client, event, "pause", "the sale is paused"),
-        Events::Resume { event } => change_phase(client, event, "resume", "the sale is open again"),
-        Events::Close { event } => change_phase(client, event, "close", "the sale is closed"),
-        Events::Reopen { event } => change_phase(client, event, "reopen", "the test sale was reset"),
+        Events::Pause { event } => {
+            change_phase(client, event, "pause", &api::PauseSale { event_id: event }, "the sale is paused")
+        }
+        Events::Resume { event } => {
+            change_phase(client, event, "resume", &api::ResumeSale { event_id: event }, "the sale is open again")
+        }
+        Events::Close { event } => {
+            change_phase(client, event, "close", &api::CloseSale { event_id: event }, "the sale is closed")
+        }
+        Events::Reopen { event } => {
+            change_phase(client, event, "reopen", &api::ReopenSale { event_id: event }, "the test sale was reset")
+        }
         Events::Release { event } => {
-            client.call("POST", &format!("/v1/events/{event}/release"), &json!({}))?;
+            client.execute(&api::UnfreezeSale { event_id: event })?;
             Ok(Output::done(&format!("event {event} is no longer frozen")))
         }
         Events::Move { event, to } => {
-            let path = format!("/v1/events/{event}/move");
-            let moved: Moved = client.post(&path, &MoveEvent { group: to })?;
+            let moved = client.send(&api::MoveEvent { event_id: event, body: MoveEvent { group: to } })?;
             let stayed = moved.from_group == moved.to_group;
             Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
         }
         Events::Seats { event } => {
-            let layout: EventLayout = client.get(&format!("/v1/events/{event}/layout"))?;
+            let layout = client.send(&api::GetLayout { event_id: event, query: Default::default() })?;
             Output::new(&layout, tables::layout(&layout))
         }
         Events::Block { event, seats, purpose } => block_or_unblock(client, event, "block", seat_list(seats, purpose)),
@@ -87,32 +91,28 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             block_or_unblock(client, event, "unblock", seat_list(seats, purpose))
         }
         Events::Blocked { event } => {
-            let blocked: Blocked = client.get(&format!("/v1/events/{event}/blocked"))?;
+            let blocked = client.send(&api::ListBlockedSeats { event_id: event })?;
             Output::new(&blocked, tables::blocked(&blocked))
         }
         Events::Note { event, note } => {
-            let path = format!("/v1/events/{event}/note");
-            let applied: Applied = client.put(&path, &Note { note })?;
+            let applied = client.send(&api::SetNote { event_id: event, body: Note { note } })?;
             Output::new(&applied, tables::applied(&applied, "note saved"))
         }
         Events::Forecast { event } => {
-            let forecast: Forecast = client.get(&format!("/v1/events/{event}/forecast"))?;
+            let forecast = client.send(&api::GetForecast { event_id: event })?;
             Output::new(&forecast, tables::forecast(&forecast))
         }
         Events::Recommendations { event } => {
-            let path = format!("/v1/events/{event}/recommendations");
-            let list: RecommendationList = client.get(&path)?;
+            let list = client.send(&api::ListRecommendations { event_id: event })?;
             Output::new(&list, tables::recommendations(&list))
         }
         Events::ProposePrices { event, categories } => {
-            let path = format!("/v1/events/{event}/price-proposals");
-            let proposal: PriceProposal = client.post(&path, &ProposePrices { categories })?;
+            let proposal = client.send(&api::ProposePrices { event_id: event, body: ProposePrices { categories } })?;
             Output::new(&proposal, tables::price_proposal(&proposal))
         }
         Events::DecidePrices { event, proposal, approve, refuse: _ } => {
             let body = DecidePrices { proposal_id: proposal, approve };
-            let path = format!("/v1/events/{event}/price-decisions");
-            let decision: PriceDecision = client.post(&path, &body)?;
+            let decision = client.send(&api::DecidePrices { event_id: event, body })?;
             Output::new(&decision, tables::price_decision(&decision))
         }
         Events::Rules(SetRules { event, rules }) => set_rules(client, event, rules),
@@ -183,7 +183,7 @@ pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<Even
         rules: new.rules.clone(),
         plan,
     })?;
-    let created: EventSummary = client.post_text("/v1/events", body)?;
+    let created = client.send(&api::CreateEvent { query: Default::default(), file: body.into() })?;
     for warning in &created.plan_warnings {
         eprintln!("warning: {file}: {warning}");
     }
@@ -227,20 +227,23 @@ pub(super) fn merge_rules(rules: &Rules, changes: RuleChanges) -> Rules {
 
 /// Asks the sale, and falls back on the catalogue, which lags but is readable by more roles.
 pub(crate) fn is_cancelled(client: &Client, event: u64) -> bool {
-    match client.get::<Value>(&format!("/v1/events/{event}/returns")) {
+    match client.json(&api::GetReturns { event_id: event }) {
         Ok(returns) => returns["fate"] == "cancelled",
         Err(_) => Catalogue::read(client).phase(event) == "cancelled",
     }
 }
 
-fn change_phase(client: &Client, event: u64, route: &str, outcome: &str) -> anyhow::Result<Output> {
-    let verb = route.split_once('?').map_or(route, |(verb, _)| verb);
-    let applied: Applied = client
-        .post(&format!("/v1/events/{event}/{route}"), &json!({}))
-        .map_err(|error| errors::wrong_state(client, event, verb, error))?;
+fn change_phase(
+    client: &Client,
+    event: u64,
+    verb: &str,
+    change: &impl ClientOperation<Response = Applied>,
+    outcome: &str,
+) -> anyhow::Result<Output> {
+    let applied = client.send(change).map_err(|error| errors::wrong_state(client, event, verb, error))?;
     // A summary with an older revision predates this change, and says nothing about its effect.
     let is_off_sale = || {
-        let summary = client.get::<EventSummary>(&format!("/v1/events/{event}"));
+        let summary = client.send(&api::get_event(event));
         summary.is_ok_and(|it| it.revision >= applied.revision && ["announced", "closed"].contains(&it.phase.as_str()))
     };
     if ["open", "resume", "reopen"].contains(&verb) && is_off_sale() {
@@ -263,14 +266,17 @@ fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
 }
 
 fn block_or_unblock(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Output> {
-    let path = format!("/v1/events/{event}/{verb}");
-    let blocked_path = format!("/v1/events/{event}/blocked");
-    let blocked = || client.get::<Value>(&blocked_path).ok();
-    let before = list.purpose.as_ref().and_then(|_| blocked());
-    let applied: Applied = client.post(&path, &list)?;
+    let blocked = || client.json(&api::ListBlockedSeats { event_id: event }).ok();
+    let purpose = list.purpose.clone();
+    let before = purpose.as_ref().and_then(|_| blocked());
+    let applied = if verb == "block" {
+        client.send(&api::BlockSeats { event_id: event, body: list })?
+    } else {
+        client.send(&api::UnblockSeats { event_id: event, body: list })?
+    };
     let mut output = Output::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
     // Even if no seat changed state, a block may have changed the reason of seats that were already blocked.
-    match (&list.purpose, applied.seats) {
+    match (&purpose, applied.seats) {
         (Some(purpose), 0) if verb == "unblock" => {
             output = output.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
         }
@@ -289,10 +295,10 @@ fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Resul
     if changes == RuleChanges::default() {
         bail!("nothing was changed: specify at least one rule (see --help)");
     }
-    let summary: EventSummary = client.get(&format!("/v1/events/{event}"))?;
+    let summary = client.send(&api::get_event(event))?;
     let rules = merge_rules(&summary.rules, changes);
     let change = ChangeRules::between(&summary.rules, &rules);
-    let applied: Applied = client.put(&format!("/v1/events/{event}/rules"), &change)?;
+    let applied = client.send(&api::SetRules { event_id: event, body: change })?;
     warn_of_closed_channels(&rules);
     Output::new(&applied, tables::applied(&applied, "rules changed"))
 }

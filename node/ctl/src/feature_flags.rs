@@ -7,7 +7,7 @@ use onsale_api::responses::ReleaseList;
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Flags {
@@ -60,7 +60,7 @@ pub struct Set {
 
 pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
     let request = match verb {
-        Flags::List => return render(&client.get("/v1/feature-flags")?),
+        Flags::List => return render(&client.send(&api::ListFeatureFlags {})?),
         Flags::Set(set) => {
             // JSON would encode NaN or infinity as null, which means "unchanged".
             let is_number = set.percent.is_none_or(f64::is_finite);
@@ -80,8 +80,8 @@ pub fn run(client: &Client, verb: Flags) -> anyhow::Result<Output> {
         Flags::Off { name } => SetRelease { name, percent: Some(0.0), ..SetRelease::default() },
         Flags::Remove { name } => SetRelease { name, remove: true, ..SetRelease::default() },
     };
-    let before = client.get::<ReleaseList>("/v1/feature-flags").ok();
-    let after: ReleaseList = client.put("/v1/feature-flags", &request)?;
+    let before = client.send(&api::ListFeatureFlags {}).ok();
+    let after = client.send(&api::SetFeatureFlag { body: request })?;
     let is_same = before.is_some_and(|before| settings(&before) == settings(&after));
     Ok(render(&after)?.unchanged_if(is_same, "the flag already has these settings"))
 }

@@ -1,12 +1,12 @@
 //! `onsale ctl gift-cards`: lists, finds and blocks an organiser's gift cards, and sets up their issue.
 
 use clap::{Args, Subcommand};
-use onsale_units::url::percent_encode;
-use serde_json::json;
+use onsale_api::gift_cards::{ChangeGiftCard, GiftCardQuery};
+use onsale_api::requests::VoucherCode;
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Args, Debug)]
 pub struct Owner {
@@ -68,16 +68,19 @@ pub enum Verb {
 }
 
 impl Owner {
-    fn path(&self, tail: &str) -> String {
-        let organiser = self.organiser.as_ref().map(|it| format!("&organiser={}", percent_encode(it)));
-        format!("/v1/gift-cards{tail}?test_mode={}{}", self.test_mode, organiser.unwrap_or_default())
+    fn query(self, page: Option<u32>) -> GiftCardQuery {
+        GiftCardQuery { organiser: self.organiser, test_mode: self.test_mode, page }
     }
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
+    let set_status = |card_number, owner: Owner, body| {
+        let applied = client.json(&api::SetGiftCardStatus { card_number, query: owner.query(None), body })?;
+        anyhow::Ok(report(applied, "log_index", &[]))
+    };
     Ok(match verb {
         Verb::List { page, owner } => report(
-            client.get(&format!("{}&page={}", owner.path(""), page.unwrap_or(u32::MAX)))?,
+            client.json(&api::ListGiftCards { query: owner.query(page.or(Some(u32::MAX))) })?,
             "next_page",
             &[
                 ("liability", "currency amount"),
@@ -85,25 +88,19 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             ],
         ),
         Verb::Show { code, owner } => report(
-            client.post(&owner.path("/lookup"), &json!({ "code": code }))?,
+            client.json(&api::LookUpGiftCard { query: owner.query(None), body: VoucherCode { code } })?,
             "number currency issued balance reserved is_blocked is_disputed is_honoured",
             &[("entries", "kind event_id order_id credited debited written_off is_suspended")],
         ),
         Verb::Honour { number, undo, owner } => {
-            let path = owner.path(&format!("/{number}/status"));
-            report(client.put(&path, &json!({ "is_honoured": !undo }))?, "log_index", &[])
+            set_status(number, owner, ChangeGiftCard { is_blocked: None, is_honoured: Some(!undo) })?
         }
         Verb::Block { number, undo, owner } => {
-            let path = owner.path(&format!("/{number}/status"));
-            report(client.put(&path, &json!({ "is_blocked": !undo }))?, "log_index", &[])
+            set_status(number, owner, ChangeGiftCard { is_blocked: Some(!undo), is_honoured: None })?
         }
-        Verb::Sell { event_id } => {
-            let path = format!("/v1/events/{event_id}/gift-card-sales");
-            report(client.put_text(&path, Vec::new())?, "log_index", &[])
-        }
+        Verb::Sell { event_id } => report(client.json(&api::SellGiftCards { event_id })?, "log_index", &[]),
         Verb::Convert { event_id } => {
-            let path = format!("/v1/events/{event_id}/vouchers/convert");
-            report(client.post_text(&path, Vec::new())?, "converted skipped", &[])
+            report(client.json(&api::ConvertVouchers { event_id })?, "converted skipped", &[])
         }
     })
 }

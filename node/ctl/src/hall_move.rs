@@ -8,7 +8,7 @@ use onsale_api::hall_move::{AssignedParty, HallMove, MoveToHall};
 
 use crate::args::Relocate;
 use crate::client::Client;
-use crate::{Output, plans, tables, terminal};
+use crate::{Output, api, plans, tables, terminal};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -44,11 +44,11 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
             .with_context(|| format!("{} is not a proposal. Save one with --json", file.display()))?;
         request.parties = saved.parties;
     }
-    let path = format!("/v1/events/{}/plan/moves", args.event);
-    let result: HallMove = client.with_timeout(TIMEOUT).post(&path, &request)?;
+    let venue = request.venue.clone();
+    let result = client.with_timeout(TIMEOUT).send(&api::MoveToHall { event_id: args.event, body: request })?;
     terminal::warn(&result.warnings);
     let text = if result.applied {
-        format!("the event has moved to {}; buyers can get a full refund until {}", request.venue, result.refund_until)
+        format!("the event has moved to {venue}; buyers can get a full refund until {}", result.refund_until)
     } else {
         describe(&result)?
     };

@@ -4,13 +4,11 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use onsale_units::url::percent_encode;
-use serde_json::json;
 
-use crate::Output;
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::mapping::MapArgs;
 use crate::reports::report;
+use crate::{Output, api};
 
 const FIELDS: &str = "import_id imported_at tickets vouchers house_seats event_ids undone_at undo_note";
 
@@ -55,26 +53,29 @@ pub struct Add {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(match verb {
         Verb::Add(args) => add(client, &args)?,
-        Verb::List { event } => report(client.get(&format!("/v1/events/{event}/imports"))?, "", &[("imports", FIELDS)]),
-        Verb::Undo { event, import_id } => {
-            let path = format!("/v1/events/{event}/imports/{}/undo", percent_encode(&import_id));
-            report(client.post(&path, &json!({}))?, FIELDS, &[])
-        }
+        Verb::List { event } => report(client.json(&api::ListImports { event_id: event })?, "", &[("imports", FIELDS)]),
+        Verb::Undo { event, import_id } => report(
+            client.json(&api::UndoImport { event_id: event, import_id: parameter("import_id", &import_id)? })?,
+            FIELDS,
+            &[],
+        ),
     })
 }
 
 fn add(client: &Client, args: &Add) -> anyhow::Result<Output> {
-    let check = if args.dry_run { "/check" } else { "" };
-    let mut path = format!("/v1/events/{}/imports{check}?kind={}", args.event, percent_encode(&args.kind));
+    // The options are the user's text, so the node reports what is wrong with them.
+    let mut query = vec![("kind", args.kind.as_str())];
     let mapping = args.map.json()?.map(|json| format!("mapping={json}"));
     for option in args.options.iter().chain(&mapping) {
-        let (name, value) =
-            option.split_once('=').with_context(|| format!("{option:?} is not a valid option. Write NAME=VALUE"))?;
-        path += &format!("&{}={}", percent_encode(name), percent_encode(value));
+        query.push(
+            option.split_once('=').with_context(|| format!("{option:?} is not a valid option. Write NAME=VALUE"))?,
+        );
     }
     let bytes = std::fs::read(&args.file).with_context(|| format!("cannot read {}", args.file.display()))?;
+    let request = if args.dry_run { api::request::<api::CheckImport>() } else { api::request::<api::ImportFile>() };
+    let request = request.with_parameter("event_id", &args.event).with_query(&query)?.with_body(bytes.into());
     Ok(report(
-        client.post_text(&path, bytes)?,
+        client.send_request(&request)?,
         "import_id rows added existing skipped notes error_count",
         &[("errors", "row field message")],
     ))

@@ -4,12 +4,13 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use clap::{Args, Subcommand};
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use onsale_api::operation::parse_query;
+use onsale_api::requests::FormatQuery;
+use serde_json::json;
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -66,44 +67,47 @@ pub struct Period {
 }
 
 impl Owner {
-    fn url(self, path: &str, more: Vec<(&str, Option<String>)>) -> String {
-        let given = more.into_iter().chain([("organiser", self.organiser)]);
-        let query = given.filter_map(|(name, value)| Some(format!("{name}={}", percent_encode(&value?))));
-        format!("/v1/invoices{path}?{}", Vec::from_iter(query).join("&"))
+    fn query(self) -> api::InvoiceOwner {
+        api::InvoiceOwner { organiser: self.organiser }
     }
 }
 
 impl Period {
-    fn url(self, path: &str, more: (&str, Option<String>)) -> String {
-        self.owner.url(path, vec![("from", self.from), ("until", self.until), more])
+    fn query(self) -> api::InvoiceQuery {
+        api::InvoiceQuery { organiser: self.owner.organiser, from: self.from, until: self.until, ..Default::default() }
     }
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::List { period, page } => {
-            let list = client.get(&period.url("", ("page", page)))?;
+            let list = client.json(&api::ListInvoices { query: api::InvoiceQuery { page, ..period.query() } })?;
             let columns = "number kind issued_on customer total event invoice_id";
             Ok(report(list, "organiser missing zero_rate_reason next_page", &[("invoices", columns)]))
         }
         Verb::Export { file, period } => {
             let format = file.extension().map(|it| it.to_string_lossy().to_lowercase());
-            download(client, &period.url("/export", ("format", format)), &file)
+            let format = parse_query::<FormatQuery>(&serde_urlencoded::to_string([("format", format)])?)
+                .map_err(anyhow::Error::msg)?
+                .format;
+            save(&client.bytes(&api::ExportInvoices { query: api::InvoiceQuery { format, ..period.query() } })?, &file)
         }
         Verb::Pdf { invoice_id, file, owner } => {
-            let path = format!("/{}/pdf", percent_encode(&invoice_id));
-            download(client, &owner.url(&path, Vec::new()), &file)
+            save(&client.bytes(&api::PrintInvoice { invoice_id, query: owner.query() })?, &file)
         }
         Verb::ZeroRateReason { reason, owner } => {
-            let settings = json!({ "zero_rate_reason": reason });
-            client.put::<Value>(&owner.url("/settings", Vec::new()), &settings)?;
-            Ok(report(settings, "zero_rate_reason", &[]))
+            let set = api::SetInvoiceSettings {
+                query: owner.query(),
+                body: api::InvoiceSettings { zero_rate_reason: reason },
+            };
+            client.execute(&set)?;
+            Ok(report(json!(set.body), "zero_rate_reason", &[]))
         }
     }
 }
 
-fn download(client: &Client, url: &str, file: &Path) -> anyhow::Result<Output> {
-    let (bytes, name) = (client.get_bytes(url)?, file.display().to_string());
-    std::fs::write(file, &bytes).with_context(|| format!("cannot write {name}"))?;
+fn save(bytes: &[u8], file: &Path) -> anyhow::Result<Output> {
+    let name = file.display().to_string();
+    std::fs::write(file, bytes).with_context(|| format!("cannot write {name}"))?;
     Ok(report(json!({ "file": name, "bytes": bytes.len() }), "file bytes", &[]))
 }

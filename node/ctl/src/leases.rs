@@ -6,12 +6,14 @@ use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
+use onsale_api::requests::{EndLease, ReportLease, TakeLease};
 use onsale_units::url::percent_encode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
 use super::{Output, files};
-use crate::client::Client;
+use crate::api;
+use crate::client::{Client, parameter};
 use crate::reports::report;
 
 #[derive(Subcommand, Debug)]
@@ -105,17 +107,20 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
         Leases::Take { event, file, partner, until, seats } => {
             let _lock = files::lock(&file)?;
             ensure!(!file.exists(), "{} already exists and may contain sales. Choose another file", file.display());
-            let (mut named, mut standing) = (Vec::new(), BTreeMap::<_, u32>::new());
+            let (mut named, mut standing) = (Vec::new(), BTreeMap::<String, u16>::new());
             for name in &seats {
                 // A standing area is written `SECTION=COUNT`. Anything else names seats.
                 let parts = name.rsplit_once('=');
                 match parts.and_then(|(area, count)| Some((area, count.trim().parse::<u16>().ok()?))) {
-                    Some((section, count)) => *standing.entry(section).or_default() += u32::from(count),
-                    None => named.push(name),
+                    Some((section, count)) => {
+                        let total = standing.entry(section.into()).or_default();
+                        *total = total.checked_add(count).with_context(|| format!("too many places in {section:?}"))?;
+                    }
+                    None => named.push(name.clone()),
                 }
             }
-            let body = json!({ "partner_id": partner, "until": until, "seats": named, "standing": standing });
-            let lease: Lease = client.post(&format!("/v1/events/{event}/leases"), &body)?;
+            let body = TakeLease { partner_id: partner, until, seats: named, standing };
+            let lease: Lease = client.send_as(&api::TakeLease { event_id: event, body })?;
             files::write_json(&file, &lease)?;
             return Ok(lease.show(lease.unsold(), "number place price"));
         }
@@ -131,11 +136,11 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             // Close the lease first, because the report may be applied even if its response is lost.
             lease.is_closed |= last || files::now_ms() >= lease.until_ms;
             files::write_json(&file, &lease)?;
-            let list = format!("/v1/events/{}/leases", lease.event_id);
-            let path = format!("{list}/{}/report", percent_encode(&lease.lease_id));
-            let body = json!({ "sold": lease.sold, "is_last": lease.is_closed });
-            let (response, is_same): (Value, _) =
-                crate::unchanged::run_and_compare(client, &list, || client.post(&path, &body))?;
+            let (event_id, order_id) = (lease.event_id, parameter("order_id", &lease.lease_id)?);
+            let sold = lease.sold.iter().map(|position| u16::try_from(*position)).collect::<Result<_, _>>()?;
+            let sales = api::ReportLease { event_id, order_id, body: ReportLease { sold, is_last: lease.is_closed } };
+            let (response, is_same) =
+                crate::unchanged::run_and_compare(client, &api::ListLeases { event_id }, || client.json(&sales))?;
             is_repeat = is_same;
             let row = &response["leases"][0];
             let is_cancelled = row["is_event_cancelled"] == true;
@@ -146,10 +151,10 @@ pub fn run(client: &Client, verb: Leases) -> anyhow::Result<Output> {
             }
             response
         }
-        Leases::List { event } => client.get(&format!("/v1/events/{event}/leases"))?,
+        Leases::List { event } => client.json(&api::ListLeases { event_id: event })?,
         Leases::End { event, lease, accept_unreported } => {
-            let path = format!("/v1/events/{event}/leases/{}/end", percent_encode(&lease));
-            client.post(&path, &json!({ "accept_unreported": accept_unreported }))?
+            let order_id = parameter("order_id", &lease)?;
+            client.json(&api::EndLease { event_id: event, order_id, body: EndLease { accept_unreported } })?
         }
     };
     let columns = "lease_id partner_id state until leased reported_sold unreported lost refund_owed";

@@ -10,12 +10,11 @@ use std::path::PathBuf;
 use clap::{Args, Subcommand};
 use onsale_api::ledger::SetAccountHolder;
 use onsale_api::requests::{BookTransfer, Collected, Period};
-use onsale_api::responses::EventList;
 use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::reports::report;
-use crate::{Output, event_names};
+use crate::{Output, api, event_names};
 
 #[derive(Subcommand, Debug)]
 pub enum Money {
@@ -96,11 +95,13 @@ pub struct Reconcile {
 
 pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output> {
     Ok(match verb {
-        Money::Balances { event } => {
-            report(client.get(&path(event, ""))?, "imbalance closed", &[("balances", "account amount")])
-        }
+        Money::Balances { event } => report(
+            client.json(&api::GetBalances { event_id: event })?,
+            "imbalance closed",
+            &[("balances", "account amount")],
+        ),
         Money::Postings { event, after } => {
-            let json: Value = client.get(&path(event, &format!("/postings?after={after}")))?;
+            let json = client.json(&api::ListPostings { event_id: event, query: api::Page { after } })?;
             // A posting has one *leg* for each account. Each leg gets a row, and only the first shows the posting.
             let mut legs = Vec::new();
             for posting in rows(&json["postings"]) {
@@ -128,8 +129,11 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
         Money::Close { events, until } => {
             let mut closed = Vec::new();
             for event in event_ids(client, &events, false)? {
-                client.call("POST", &path(event, "/close"), &json!({ "until": until }))?;
-                let ledger: Value = client.get(&path(event, ""))?;
+                client.execute(&api::ClosePeriod {
+                    event_id: event,
+                    body: Period { from: None, until: until.clone() },
+                })?;
+                let ledger = client.json(&api::GetBalances { event_id: event })?;
                 closed.push(json!({ "event_id": event, "closed_until": rows(&ledger["closed"]).last() }));
             }
             let lists = [("events", "event_id closed_until")];
@@ -137,14 +141,13 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
                 .unchanged_if(closed.is_empty(), "there are no events outside test mode")
         }
         Money::Record { event, transfer } => {
-            client.call("POST", &path(event, "/transfers"), &transfer)?;
+            client.execute(&api::RecordTransfer { event_id: event, body: transfer })?;
             run(client, Money::Balances { event }, as_json)?
         }
         Money::SetHolder { events, request } => {
             let mut changed = Vec::new();
             for event in event_ids(client, &events, true)? {
-                let path = format!("/v1/events/{event}/ledger/holders");
-                let result: Value = client.post(&path, &request)?;
+                let result = client.json(&api::SetHolder { event_id: event, body: request.clone() })?;
                 changed.extend((result["is_used"] == true).then_some(event));
             }
             anyhow::ensure!(
@@ -161,10 +164,6 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
     })
 }
 
-fn path(event: u64, rest: &str) -> String {
-    format!("/v1/events/{event}/ledger{rest}")
-}
-
 fn rows(list: &Value) -> impl Iterator<Item = &Value> {
     list.as_array().into_iter().flatten()
 }
@@ -173,7 +172,7 @@ fn rows(list: &Value) -> impl Iterator<Item = &Value> {
 pub(crate) fn event_ids(client: &Client, events: &str, with_test_mode: bool) -> anyhow::Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         // A `reserved` event was never fully created, so it has no ledger.
-        let all = client.get::<EventList>("/v1/events")?.events.into_iter();
+        let all = client.send(&api::list_events())?.events.into_iter();
         let (chosen, skipped): (Vec<_>, Vec<_>) =
             all.filter(|event| event.state != "reserved").partition(|event| with_test_mode || !event.test_mode);
         if !skipped.is_empty() {
@@ -195,7 +194,7 @@ pub(crate) fn event_ids(client: &Client, events: &str, with_test_mode: bool) -> 
 
 /// Returns the events in which the caller has money, although they have moved to another organiser.
 fn former_events(client: &Client, current: &[u64]) -> anyhow::Result<BTreeSet<u64>> {
-    let table: Value = client.get("/v1/reports/accounting")?;
+    let table = client.json(&api::GetAccountingReport { query: Default::default() })?;
     let column = rows(&table["columns"]).position(|it| it["name"] == "event_id");
     let ids = rows(&table["rows"]).filter_map(|row| row[column?].as_str()?.parse::<u64>().ok());
     Ok(&BTreeSet::from_iter(ids) - &BTreeSet::from_iter(current.iter().copied()))
@@ -203,8 +202,7 @@ fn former_events(client: &Client, current: &[u64]) -> anyhow::Result<BTreeSet<u6
 
 /// Adds up the settlements of events by party.
 fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Output> {
-    let query = format!("/settlement?{}", serde_urlencoded::to_string(period)?);
-    let responses = events.iter().map(|event| client.get(&path(*event, &query)));
+    let responses = events.iter().map(|&event_id| client.json(&api::GetSettlement { event_id, query: period.clone() }));
     let settlements: Vec<Value> = responses.collect::<Result<_, _>>()?;
     let catalogue = crate::catalogue::Catalogue::read(client);
     Ok(settlement::combine(&settlements, &catalogue))
@@ -227,10 +225,10 @@ fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<
         currency: args.currency,
         ..onsale_statements::Options::default()
     };
-    let query = format!("/movements?{}", serde_urlencoded::to_string(&args.by)?);
+
     // Fetch one event's JSON lines at a time. A failed request becomes an error item in the stream.
     let lines = events.iter().flat_map(|event| {
-        let (lines, failure) = match client.get_bytes(&path(*event, &query)) {
+        let (lines, failure) = match client.bytes(&api::ExportMovements { event_id: *event, query: args.by.clone() }) {
             Ok(lines) => (lines, None),
             Err(error) => (Vec::new(), Some(Err(io::Error::other(error)))),
         };

@@ -7,6 +7,7 @@ mod terminal;
 mod after_sale;
 mod agents;
 mod answers;
+mod api;
 mod apply;
 mod args;
 mod audit;
@@ -71,13 +72,12 @@ mod waiting_room;
 #[cfg(test)]
 mod tests;
 
+pub use args::Args;
+pub use event_names::EventNames;
 use onsale_auth::trust::Trust;
 use serde::Serialize;
 
 use self::client::Client;
-
-pub use args::Args;
-pub use event_names::EventNames;
 
 /// A command's result, as JSON and as text.
 struct Output {

@@ -3,19 +3,18 @@
 use std::path::Path;
 
 use onsale_api::listing::{Listing, Medium, Text};
-use onsale_api::responses::EventSummary;
 
 use crate::args::EditListing;
 use crate::client::Client;
-use crate::{Output, uploads};
+use crate::{Output, api, uploads};
 
 pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
-    let path = format!("/v1/events/{}/listing", edit.event);
-    let current: Listing = client.get(&path)?;
+    let event_id = edit.event;
+    let current = client.send(&api::GetListing { event_id })?;
     for image in &mut edit.image {
         // An image that is neither a link nor an upload ID is a local file, so upload it first.
         if !image.is_empty() && !image.contains("://") && uploads::upload_id(image).is_err() {
-            let event: EventSummary = client.get(&format!("/v1/events/{}", edit.event))?;
+            let event = client.send(&api::get_event(event_id))?;
             let file = Path::new(image.as_str());
             let organiser = Some(event.entry.organiser);
             *image = uploads::add(client, file, uploads::read(file)?, organiser)?.upload_id;
@@ -23,7 +22,7 @@ pub fn run(client: &Client, mut edit: EditListing) -> anyhow::Result<Output> {
     }
     let mut listing = apply_edit(current.clone(), edit);
     if listing != current {
-        listing = client.put(&path, &listing)?;
+        listing = client.send(&api::SetListing { event_id, body: listing })?;
     }
     let (kind, city, draft) = (&listing.kind, &listing.city, listing.draft.unwrap_or_default());
     let mut lines = vec![format!("kind: {kind}\ncity: {city}\ndraft: {draft}")];

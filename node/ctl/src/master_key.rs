@@ -5,13 +5,12 @@ use std::time::{Duration, Instant};
 use anyhow::{bail, ensure};
 use clap::Subcommand;
 use onsale_api::master_key::{MasterKey, RotateMasterKey};
-use serde_json::json;
 
 use super::Output;
+use crate::api;
 use crate::client::Client;
 use crate::reports::report;
 
-const PATH: &str = "/v1/master-key";
 const STALLED_AFTER: Duration = Duration::from_secs(120);
 
 #[derive(Subcommand, Debug)]
@@ -30,7 +29,7 @@ pub enum Verb {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let (key, advice): (MasterKey, _) = match verb {
-        Verb::Show => (client.get(PATH)?, ""),
+        Verb::Show => (client.send(&api::GetMasterKey {})?, ""),
         Verb::Rotate { leaked: true } => (
             rotate(client, true)?,
             "\nRemove the old key from the nodes' files. If you have a recovery file, download a new one.\n\
@@ -43,7 +42,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
              If it has leaked, also run `onsale ctl master-key revoke-links`.",
         ),
         Verb::RevokeLinks => (
-            client.post(&format!("{PATH}/revoke-links"), &json!({}))?,
+            client.send(&api::RevokeLinks {})?,
             "\nA shop with shop.secrets or ONSALE_SHOP_SECRETS keeps its links until you replace those secrets.",
         ),
     };
@@ -60,7 +59,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 /// Starts a rotation, or resumes waiting for one, until all data keys are *rewrapped*: encrypted with the new master
 /// key. Fails if that stops making progress.
 fn rotate(client: &Client, leaked: bool) -> anyhow::Result<MasterKey> {
-    let mut key: MasterKey = client.get(PATH)?;
+    let mut key = client.send(&api::GetMasterKey {})?;
     for node in &key.nodes {
         if let Some(error) = &node.file_error {
             bail!("node {} cannot read its master key file: {error}", node.node_id);
@@ -68,7 +67,7 @@ fn rotate(client: &Client, leaked: bool) -> anyhow::Result<MasterKey> {
     }
     let remaining = |key: &MasterKey| key.nodes.iter().map(|node| node.remaining).sum::<u64>();
     if let Some(key_id) = key.nodes.iter().find_map(|node| node.new_key_id.clone()) {
-        key = client.post(&format!("{PATH}/rotate"), &RotateMasterKey { key_id, leaked })?;
+        key = client.send(&api::StartKeyRotation { body: RotateMasterKey { key_id, leaked } })?;
     } else if key.retired_key_ids.is_empty() || remaining(&key) == 0 {
         bail!(
             "no node has a new key, and nothing is left to rewrap. To start a rotation, generate a key with \
@@ -76,7 +75,7 @@ fn rotate(client: &Client, leaked: bool) -> anyhow::Result<MasterKey> {
         );
     } else if leaked {
         // The rotation that is under way may have been started without the flag.
-        key = client.post(&format!("{PATH}/revoke-links"), &json!({}))?;
+        key = client.send(&api::RevokeLinks {})?;
     }
     let (mut before, mut changed_at) = (remaining(&key), Instant::now());
     while !key.is_finished {
@@ -86,7 +85,7 @@ fn rotate(client: &Client, leaked: bool) -> anyhow::Result<MasterKey> {
              `onsale ctl master-key show` names are back"
         );
         std::thread::sleep(Duration::from_millis(500));
-        key = client.get(PATH)?;
+        key = client.send(&api::GetMasterKey {})?;
         if remaining(&key) != before {
             (before, changed_at) = (remaining(&key), Instant::now());
         }

@@ -4,12 +4,12 @@ use std::path::PathBuf;
 
 use anyhow::Context as _;
 use clap::Subcommand;
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use onsale_api::imports::MemberImportQuery;
+use onsale_api::members::{ChangeMembership, MemberQuery};
 
-use crate::Output;
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -61,20 +61,18 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Ok(match verb {
         Verb::Plans => {
-            report(client.get("/v1/membership-plans")?, "", &[("plans", "event_id name organiser is_on_sale")])
+            report(client.json(&api::ListMembershipPlans {})?, "", &[("plans", "event_id name organiser is_on_sale")])
         }
         Verb::List { event_id, search, page } => {
-            let (q, page) = (percent_encode(&search.unwrap_or_default()), page.unwrap_or(u32::MAX));
-            let list = client.get(&format!("/v1/events/{event_id}/members?q={q}&page={page}"))?;
+            let query = MemberQuery { q: search.unwrap_or_default(), status: None, page: page.or(Some(u32::MAX)) };
+            let list = client.json(&api::ListMembers { event_id, query })?;
             report(list, "next_page", &[("members", "order_id place card name email valid_until status")])
         }
         Verb::Import { event_id, file, preview, map } => {
-            let mapping = percent_encode(&map.json()?.unwrap_or_default());
+            let query =
+                MemberImportQuery { preview, mapping: Some(map.json()?.unwrap_or_default()), ..Default::default() };
             let bytes = std::fs::read(&file).with_context(|| format!("cannot read {}", file.display()))?;
-            let result = client.post_text(
-                &format!("/v1/events/{event_id}/members/import?preview={preview}&mapping={mapping}"),
-                bytes,
-            )?;
+            let result = client.json(&api::ImportMembers { event_id, query, file: bytes.into() })?;
             report(
                 result,
                 "import_id rows added existing skipped notes error_count",
@@ -82,10 +80,9 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             )
         }
         Verb::Change { event_id, order_id, place, valid_until, end, resume } => {
-            let order = percent_encode(&order_id);
-            let path = format!("/v1/events/{event_id}/orders/{order}/tickets/{place}/membership");
-            let body = json!({ "valid_until": valid_until, "is_ended": (end || resume).then_some(end) });
-            report(client.patch::<Value>(&path, &body)?, "log_index", &[])
+            let (order_id, place) = (parameter("order_id", &order_id)?, parameter("place", &place.to_string())?);
+            let body = ChangeMembership { valid_from: None, valid_until, is_ended: (end || resume).then_some(end) };
+            report(client.json(&api::ChangeMemberCard { event_id, order_id, place, body })?, "log_index", &[])
         }
     })
 }

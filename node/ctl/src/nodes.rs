@@ -1,15 +1,13 @@
 //! The `onsale ctl nodes` commands that change the set of Raft voters. Each explains the consequences for the cluster.
 
 use onsale_api::requests::Recover;
-use onsale_api::responses::{GroupList, NodeList, TakenOver};
-use serde_json::json;
 
 use crate::client::Client;
-use crate::{Output, standby};
+use crate::{Output, api, standby};
 
 pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
-    let list: NodeList = client.get("/v1/nodes")?;
-    client.call("POST", &format!("/v1/nodes/{node}/promote"), &json!({}))?;
+    let list = client.send(&api::ListNodes {})?;
+    client.execute(&api::PromoteNode { node_id: node })?;
     let mut nodes = list.nodes.iter();
     let condition = if nodes.any(|it| it.node_id == node && it.silent) {
         " once it responds and has caught up. It is not responding now"
@@ -21,9 +19,9 @@ pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
 
 pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
     // Read first, so that an error means that nothing was done.
-    let nodes: NodeList = client.get("/v1/nodes")?;
-    let groups: GroupList = client.get("/v1/groups")?;
-    client.call("POST", &format!("/v1/nodes/{node}/drain"), &json!({}))?;
+    let nodes = client.send(&api::ListNodes {})?;
+    let groups = client.send(&api::ListGroups { query: Default::default() })?;
+    client.execute(&api::DrainNode { node_id: node })?;
     // A group keeps an odd number of voters, so the node keeps its vote if too few others can fill that number.
     // `silent` means that a node is not responding.
     let others = nodes.nodes.iter().filter(|it| it.node_id != node);
@@ -42,13 +40,13 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
 }
 
 pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow::Result<Output> {
-    let query = if may_reduce_redundancy { "?accept_reduced_redundancy=true" } else { "" };
-    client.call("DELETE", &format!("/v1/nodes/{node}{query}"), &json!({}))?;
+    let query = api::RemoveQuery { accept_reduced_redundancy: may_reduce_redundancy };
+    client.execute(&api::RemoveNode { node_id: node, query })?;
     Ok(Output::done(&format!("node {node} was removed from the cluster")))
 }
 
-pub fn recover(client: &Client, request: &Recover) -> anyhow::Result<Output> {
-    let takeover: TakenOver = client.with_timeout(standby::WATCH_TIMEOUT).post("/v1/cluster/recover", request)?;
+pub fn recover(client: &Client, body: Recover) -> anyhow::Result<Output> {
+    let takeover = client.with_timeout(standby::WATCH_TIMEOUT).send(&api::RecoverCluster { body })?;
     // `forced_from` is set only if a takeover was actually forced.
     if takeover.forced_from.is_none() {
         let output = Output::new(&takeover, String::new())?;

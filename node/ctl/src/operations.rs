@@ -1,20 +1,16 @@
 //! The `orders`, `holds`, `partners`, `keys`, `nodes`, `groups` and `observe` commands of `onsale ctl`.
 
 use onsale_api::invitation;
-use onsale_api::partner_webhooks::PartnerWebhookList;
-use onsale_api::requests::{AddKey, AddPartner, Invite, Join, Recover, SetAddresses, Transfer};
-use onsale_api::responses::{
-    Applied, GroupList, HoldPage, HoldRow, KeyList, LogFilter, NewKey, NodeList, OrderPage, OrderRow, PartnerList,
-    PartnerView, Sampling,
+use onsale_api::requests::{
+    AddKey, AddPartner, Invite, Join, Recover, RevokeKeyQuery, SearchQuery, SetAddresses, Transfer,
 };
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use onsale_api::responses::{HoldPage, LogFilter, OrderPage, PartnerList, Sampling};
 
 use super::args::{Groups, Holds, Keys, Nodes, OrderOrHold, Orders, Partners, Search};
 use super::{Output, replacement, tables};
 use crate::catalogue::Catalogue;
-use crate::client::Client;
-use crate::{nodes, order_details};
+use crate::client::{Client, parameter};
+use crate::{api, nodes, order_details};
 
 pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Output> {
     let table = |page: &OrderPage| {
@@ -26,22 +22,21 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
     };
     match verb {
         Orders::List(search) => {
-            let page: OrderPage = client.get(&format!("/v1/orders{}", query(&search)))?;
+            let page = client.send(&api::SearchOrders { query: query(search) })?;
             Output::new(&page, table(&page))
         }
         Orders::Show { order } => {
-            let row: OrderRow = client.get(&format!("/v1/orders/{}", percent_encode(&order)))?;
+            let row = client.send(&api::FindOrder { order_id: parameter("order_id", &order)? })?;
             let page = OrderPage { orders: vec![row.clone()], ..OrderPage::default() };
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
         Orders::Answers(args) => crate::answers::run(client, &args),
         Orders::Reinstate(args) => super::reinstate::run(client, &args, json),
         Orders::Cancel(OrderOrHold { id, event }) => {
-            let path = format!("/v1/orders/{}", percent_encode(&id));
-            let look_up = || client.get::<OrderRow>(&path).map(|row| row.event_id);
+            let order_id = parameter("order_id", &id)?;
+            let look_up = || client.send(&api::FindOrder { order_id }).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let path = format!("/v1/events/{event}/orders/{}/cancel", percent_encode(&id));
-            let applied: Applied = client.post(&path, &json!({}))?;
+            let applied = client.send(&api::CancelOrder { event_id: event, order_id })?;
             Output::new(&applied, tables::applied(&applied, "order cancelled"))
         }
     }
@@ -51,20 +46,19 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
     let table = |page: &HoldPage| tables::holds(page, &Catalogue::read_if(client, !json));
     match verb {
         Holds::List(search) => {
-            let page: HoldPage = client.get(&format!("/v1/holds{}", query(&search)))?;
+            let page = client.send(&api::SearchHolds { query: query(search) })?;
             Output::new(&page, table(&page))
         }
         Holds::Show { hold } => {
-            let row: HoldRow = client.get(&format!("/v1/holds/{}", percent_encode(&hold)))?;
+            let row = client.send(&api::FindHold { hold_id: parameter("hold_id", &hold)? })?;
             let page = HoldPage { holds: vec![row.clone()], ..HoldPage::default() };
             Output::new(&row, table(&page) + &tables::seat_list(&row.places))
         }
         Holds::Release(OrderOrHold { id, event }) => {
-            let path = format!("/v1/holds/{}", percent_encode(&id));
-            let look_up = || client.get::<HoldRow>(&path).map(|row| row.event_id);
+            let hold_id = parameter("hold_id", &id)?;
+            let look_up = || client.send(&api::FindHold { hold_id }).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let path = format!("/v1/events/{event}/holds/{}/release", percent_encode(&id));
-            let applied: Applied = client.post(&path, &json!({}))?;
+            let applied = client.send(&api::ReleaseHold { event_id: event, hold_id })?;
             Output::new(&applied, tables::applied(&applied, "hold released"))
         }
     }
@@ -73,11 +67,11 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
 pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
     match verb {
         Partners::List => {
-            let list: PartnerList = client.get("/v1/partners")?;
+            let list = client.send(&api::ListPartners {})?;
             Output::new(&list, tables::partners(&list))
         }
         Partners::Webhooks => {
-            let list: PartnerWebhookList = client.get("/v1/partner-webhooks")?;
+            let list = client.send(&api::ListPartnerWebhooks {})?;
             let mut table = tables::new_table(&["webhook", "partner", "key", "receiver", "refused", "status"]);
             for it in &list.webhooks {
                 let status = it.error.as_deref().unwrap_or("active");
@@ -93,13 +87,12 @@ pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
             Output::new(&list, table.to_string())
         }
         Partners::RemoveWebhook { webhook_id } => {
-            let path = format!("/v1/partner-webhooks/{}", percent_encode(&webhook_id));
-            client.call("DELETE", &path, &json!({}))?;
+            client.execute(&api::RemovePartnerWebhook { webhook_id: webhook_id.clone() })?;
             Ok(Output::done(&format!("webhook {webhook_id} is removed")))
         }
         Partners::Add { name, id, channel } => {
             let body = AddPartner { partner_id: id, name, channel };
-            let partner: PartnerView = client.post("/v1/partners", &body)?;
+            let partner = client.send(&api::CreatePartner { body })?;
             let list = PartnerList { partners: vec![partner.clone()] };
             Output::new(&partner, tables::partners(&list))
         }
@@ -109,7 +102,7 @@ pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
 pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
     match verb {
         Keys::List => {
-            let list: KeyList = client.get("/v1/keys")?;
+            let list = client.send(&api::ListKeys {})?;
             Output::new(&list, tables::keys(&list))
         }
         Keys::Add { partner, operator, role, organiser, from, until, holder, log_in, all_orders, own_orders } => {
@@ -128,7 +121,7 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
                 // Without either flag, the server chooses the default.
                 all_orders: (all_orders || own_orders).then_some(all_orders),
             };
-            let key: NewKey = client.post("/v1/keys", &body)?;
+            let key = client.send(&api::CreateKey { body })?;
             crate::terminal::warn(&key.warnings);
             let name = &key.view.key_id;
             let table = if has_password {
@@ -139,24 +132,19 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
             Output::new(&key, table)
         }
         Keys::TakeOver { key_id } => {
-            let path = format!("/v1/team/{}/take-over-keys", percent_encode(&key_id));
-            client.call("POST", &path, &json!({}))?;
+            client.execute(&api::TakeOverKeys { key_id: parameter("key_id", &key_id)? })?;
             Ok(Output::done(&format!("the keys of {key_id} no longer end with that member")))
         }
         Keys::ResetSecondFactor { key_id } => {
-            let path = format!("/v1/team/{}/second-factor", percent_encode(&key_id));
-            client.call("DELETE", &path, &json!({}))?;
+            client.execute(&api::ResetSecondFactor { key_id: parameter("key_id", &key_id)? })?;
             Ok(Output::done(&format!("{key_id} can sign in without a code, and set up a new second factor")))
         }
         Keys::Revoke { key_id, with_created, keep_created } => {
-            let mut path = format!("/v1/keys/{}", percent_encode(&key_id));
-            if with_created || keep_created {
-                path += &format!("?with_created={with_created}");
-            }
-            let mut ended: KeyList = client.get("/v1/keys").unwrap_or_default();
-            client.call("DELETE", &path, &json!({}))?;
+            let query = RevokeKeyQuery { with_created: (with_created || keep_created).then_some(with_created) };
+            let mut ended = client.send(&api::ListKeys {}).unwrap_or_default();
+            client.execute(&api::RevokeApiKey { key_id: parameter("key_id", &key_id)?, query })?;
             // The list is not available to a caller who has revoked their own key.
-            let mut remaining: KeyList = client.get("/v1/keys").unwrap_or_default();
+            let mut remaining = client.send(&api::ListKeys {}).unwrap_or_default();
             ended.keys.retain(|key| {
                 let remains = remaining.keys.iter().any(|it| it.key_id == key.key_id);
                 !remains && !remaining.keys.is_empty() && key.key_id != key_id
@@ -182,17 +170,17 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
 pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
     match verb {
         Nodes::List => {
-            let list: NodeList = client.get("/v1/nodes")?;
+            let list = client.send(&api::ListNodes {})?;
             Output::new(&list, tables::nodes(&list))
         }
         Nodes::Join { node, peer_address, partner_address, http_address } => {
             let body = Join { node_id: node, peer_address, partner_address, http_address };
-            client.call("POST", "/v1/nodes", &body)?;
+            client.execute(&api::AddNode { body })?;
             Ok(Output::done(&format!("node {node} has joined. Next, run `onsale ctl nodes promote {node}`")))
         }
         Nodes::Invite { node, certs, hosts } => {
             let (id, sealed, text) = invitation::make(&certs, node, &hosts)?;
-            client.call("POST", "/v1/invitations", &Invite { id, sealed })?;
+            client.execute(&api::InviteNode { body: Invite { id, sealed } })?;
             Ok(Output::done(&format!(
                 "Run this on the new machine within one hour. It works only once:\n  onsale certs accept {text} --from {}",
                 client.url()
@@ -202,29 +190,28 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
         Nodes::Drain { node } => nodes::drain(client, node),
         Nodes::Replace { node, at } => replacement::replace(client, node, at),
         Nodes::SetAddress { node, peer_address, partner_address, http_address } => {
+            let text = format!("node {node} now has the peer address {peer_address}");
             let body = SetAddresses { peer_address, partner_address, http_address };
-            client.call("PUT", &format!("/v1/nodes/{node}/addresses"), &body)?;
-            Ok(Output::done(&format!("node {node} now has the peer address {}", body.peer_address)))
+            client.execute(&api::SetNodeAddresses { node_id: node, body })?;
+            Ok(Output::done(&text))
         }
         Nodes::Recover { lost, accept_data_loss, lose_event } => {
             let request = Recover { lost_nodes: lost, accept_data_loss, lose_events: lose_event };
-            nodes::recover(client, &request)
+            nodes::recover(client, request)
         }
         Nodes::Remove { node, accept_reduced_redundancy } => nodes::remove(client, node, accept_reduced_redundancy),
         Nodes::LogFilter { node, filter } => {
-            let path = format!("/v1/nodes/{node}/log-filter");
             let response: LogFilter = match filter {
-                Some(filter) => client.put(&path, &LogFilter { filter })?,
-                None => client.get(&path)?,
+                Some(filter) => client.send(&api::SetLogFilter { node_id: node, body: LogFilter { filter } })?,
+                None => client.send(&api::GetLogFilter { node_id: node })?,
             };
             let text = format!("node {node} uses the log filter {}\n", response.filter);
             Output::new(&response, text)
         }
         Nodes::Sampling { node, ratio } => {
-            let path = format!("/v1/nodes/{node}/sampling");
             let response: Sampling = match ratio {
-                Some(ratio) => client.put(&path, &Sampling { ratio })?,
-                None => client.get(&path)?,
+                Some(ratio) => client.send(&api::SetSampling { node_id: node, body: Sampling { ratio } })?,
+                None => client.send(&api::GetSampling { node_id: node })?,
             };
             // Round the percentage to hide floating-point error.
             let percent = (response.ratio * 1e6).round() / 1e4;
@@ -237,46 +224,31 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
 pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Output> {
     match verb {
         Groups::List => {
-            let list: GroupList = client.get("/v1/groups")?;
+            let list = client.send(&api::ListGroups { query: Default::default() })?;
             Output::new(&list, tables::groups(&list))
         }
         Groups::Transfer { group, to } => {
-            let path = format!("/v1/groups/{group}/transfer");
-            client.call("POST", &path, &Transfer { to })?;
+            client.execute(&api::TransferLeadership { group_id: group, body: Transfer { to } })?;
             Ok(Output::done(&format!("transferring leadership of group {group} to node {to}")))
         }
         Groups::Rebuild { group } => {
-            client.call("POST", &format!("/v1/groups/{group}/rebuild"), &json!({}))?;
+            client.execute(&api::RebuildReplica { group_id: group })?;
             Ok(Output::done(&format!("rebuilding the replica of group {group}")))
         }
         Groups::Snapshot { group } => {
-            client.call("POST", &format!("/v1/groups/{group}/snapshot"), &json!({}))?;
+            client.execute(&api::TakeSnapshot { group_id: group })?;
             Ok(Output::done(&format!("requested a snapshot of group {group}")))
         }
     }
 }
 
 pub fn observe(client: &Client, sale: u64) -> anyhow::Result<Output> {
-    let state: Value = client.get(&format!("/v1/events/{sale}/observe"))?;
+    let state = client.json(&api::InspectReplica { event_id: sale })?;
     let table = tables::sale_state(&state);
     Output::new(&state, table)
 }
 
-fn query(search: &Search) -> String {
-    let mut query = String::new();
-    let mut add = |name: &str, value: Option<String>| {
-        if let Some(value) = value {
-            let separator = if query.is_empty() { '?' } else { '&' };
-            query += &format!("{separator}{name}={}", percent_encode(&value));
-        }
-    };
-    add("event", search.event.map(|id| id.to_string()));
-    add("partner", search.partner.map(|id| id.to_string()));
-    add("buyer", search.buyer.clone());
-    add("state", search.state.clone());
-    add("from", search.from.clone());
-    add("to", search.to.clone());
-    add("page", search.page.clone());
-    add("page_size", search.page_size.map(|size| size.to_string()));
-    query
+fn query(search: Search) -> SearchQuery {
+    let Search { event, partner, buyer, state, from, to, page, page_size } = search;
+    SearchQuery { event, partner, buyer, state, from, to, page, page_size: page_size.map(|size| size as usize) }
 }

@@ -6,6 +6,7 @@ use onsale_api::responses::OrderRow;
 use onsale_api::timestamp;
 use serde_json::Value;
 
+use crate::api;
 use crate::client::Client;
 
 /// Bounds the cost for one event when a filter has picked a few orders from a long period.
@@ -29,10 +30,12 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
     let mut by_order = BTreeMap::new();
     for (event, (first, last)) in periods {
         let (from, until) = (timestamp::format(first), timestamp::format(last + 1));
-        let query = format!("event={event}&from={from}&until={until}&page_size=1000");
-        let mut page = String::new();
+        let mut page = None;
         for _ in 0..PAGES_MAX {
-            let Ok(report) = client.get::<Value>(&format!("/v1/reports/orders?{query}{page}")) else {
+            let query =
+                (("event", event), ("from", &from), ("until", &until), ("page_size", 1000), ("page", page.take()));
+            let list = api::request::<api::ListOrders>().with_query(&query);
+            let Ok(report) = list.and_then(|it| client.send_request::<Value>(&it)) else {
                 break;
             };
             let rows = report["rows"].as_array().into_iter().flatten();
@@ -40,7 +43,7 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
             let Some(next) = report["next_page"].as_str() else {
                 break;
             };
-            page = format!("&page={next}");
+            page = Some(next.to_owned());
         }
     }
     by_order

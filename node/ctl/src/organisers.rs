@@ -3,13 +3,9 @@
 use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::requests::MoveEvent;
-use onsale_api::responses::OrganiserActorList;
-use serde_json::json;
 
 use crate::client::Client;
-use crate::{Output, tables};
-
-const PATH: &str = "/v1/organiser-actors";
+use crate::{Output, api, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -31,12 +27,11 @@ pub enum Verb {
 }
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
-    let list: OrganiserActorList = client.get(PATH)?;
-    let path = |name: &str, action: &str| {
+    let list = client.send(&api::ListOrganiserActors {})?;
+    let actor_id = |name: &str| {
         let mut actors = list.organisers.iter();
         let actor = actors.find(|it| it.organiser == name || it.actor_id.to_string() == name);
-        let path = actor.map(|it| format!("{PATH}/{}/{action}", it.actor_id));
-        path.with_context(|| format!("{name:?} has no actor. See `onsale ctl organisers list`"))
+        actor.map(|it| it.actor_id).with_context(|| format!("{name:?} has no actor. See `onsale ctl organisers list`"))
     };
     match verb {
         Verb::List => {
@@ -48,11 +43,11 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             Output::new(&list, table.to_string())
         }
         Verb::Move { organiser, to } => {
-            client.call("POST", &path(&organiser, "move")?, &MoveEvent { group: to })?;
+            client.execute(&api::MoveOrganiser { actor_id: actor_id(&organiser)?, body: MoveEvent { group: to } })?;
             Ok(Output::done(&format!("{organiser:?} is in group {to}")))
         }
         Verb::Release { organiser } => {
-            client.call("POST", &path(&organiser, "release")?, &json!({}))?;
+            client.execute(&api::UnfreezeOrganiser { actor_id: actor_id(&organiser)? })?;
             Ok(Output::done(&format!("{organiser:?} is not frozen now")))
         }
     }

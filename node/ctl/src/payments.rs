@@ -1,25 +1,26 @@
 //! `onsale ctl payments`: lists and resolves pending payments, pending refunds and unmatched funds.
 
 use anyhow::Context as _;
+use onsale_api::requests::RefundCharge;
 use onsale_api::responses;
-use serde_json::json;
 
 use super::args::Payments;
 use super::{Output, tables};
-use crate::client::Client;
+use crate::api;
+use crate::client::{Client, parameter};
 
 pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Output> {
     match verb {
         Payments::List { event } => {
-            let path = match event {
-                Some(event) => format!("/v1/events/{event}/payments"),
-                None => "/v1/payments".to_owned(),
+            let payments = match event {
+                Some(event_id) => client.send(&api::ListPayments { event_id })?,
+                None => client.send(&api::ListUnmatchedPayments {})?,
             };
-            let payments: responses::Payments = client.get(&path)?;
             Output::new(&payments, tables::payments::payments(&payments))
         }
         Payments::Show { event, order } => {
-            let payment: responses::Payment = client.get(&format!("/v1/events/{event}/payments/{order}"))?;
+            let payment =
+                client.send(&api::GetPayment { event_id: event, order_id: parameter("order_id", &order)? })?;
             let table = tables::payments::charges(std::slice::from_ref(&payment));
             Output::new(&payment, table)
         }
@@ -29,35 +30,38 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Output> {
         ),
         Payments::RetryRefund { event, order: None, .. } => retry_all(client, event),
         Payments::RecordRefund { event, order, method, amount, reference, charge, force } => {
-            let path = format!("/v1/events/{event}/payments/{order}");
-            let amount = amount.map(|text| minor_units(&client.get(&path)?, charge.as_deref(), &text)).transpose()?;
-            let body = json!({
-                "charge": charge, "amount": amount, "method": method.to_lowercase(),
-                "reference": reference.unwrap_or_default(), "force": force,
-            });
-            let applied: responses::Applied = client.post(&format!("{path}/record-refund"), &body)?;
+            let order_id = parameter("order_id", &order)?;
+            let payment = || client.send(&api::GetPayment { event_id: event, order_id });
+            let amount = amount.map(|text| minor_units(&payment()?, charge.as_deref(), &text)).transpose()?;
+            let method = serde_json::from_value(method.to_lowercase().into())?;
+            let body = api::ManualRefund { charge, amount, method, reference: reference.unwrap_or_default(), force };
+            let applied = client.send(&api::RecordManualRefund { event_id: event, order_id, body })?;
             Output::new(&applied, "the refund is recorded".into())
         }
         Payments::Refund { event, order, charge } => {
-            let path = format!("/v1/events/{event}/payments/{order}/refund");
-            let applied: responses::Applied = client.post(&path, &json!({ "charge": charge }))?;
+            let body = RefundCharge { charge: charge.clone() };
+            let applied = client.send(&api::RefundUnmatchedPayment {
+                event_id: event,
+                order_id: parameter("order_id", &order)?,
+                body,
+            })?;
             Output::new(&applied, format!("requested a refund of {charge}"))
         }
     }
 }
 
 fn retry(client: &Client, event: u64, order: &str, charge: Option<&str>) -> anyhow::Result<responses::Applied> {
-    let path = format!("/v1/events/{event}/payments/{order}/retry-refund");
-    client.post(&path, &json!({ "charge": charge }))
+    let body = api::RetryRefund { charge: charge.map(str::to_owned) };
+    client.send(&api::RetryStoppedRefund { event_id: event, order_id: parameter("order_id", order)?, body })
 }
 
 fn retry_all(client: &Client, event: u64) -> anyhow::Result<Output> {
-    let list: responses::Payments = client.get(&format!("/v1/events/{event}/payments"))?;
+    let list = client.send(&api::ListPayments { event_id: event })?;
     let mut retried = std::collections::BTreeSet::new();
     for payment in &list.payments {
         // A bank transfer has no provider to ask again. Its refund must be made by hand.
         let needs_retry = |it: &&responses::Charge| {
-            !it.stopped_refunds.is_empty() && it.provider != onsale_domain::Payment::BANK_TRANSFER
+            !it.stopped_refunds.is_empty() && it.provider != onsale_core::orders::Payment::BANK_TRANSFER
         };
         for charge in payment.charges.iter().filter(needs_retry) {
             retry(client, event, &payment.order_id, Some(&charge.charge))?;

@@ -2,11 +2,11 @@
 
 use onsale_api::local_time::at_venue;
 use onsale_api::requests::ChangeEvent;
-use onsale_api::responses::{ChangedEvent, EventEntry};
+use onsale_api::responses::EventEntry;
 
 use crate::args::Change;
 use crate::client::Client;
-use crate::{Output, terminal};
+use crate::{Output, api, terminal};
 
 pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
     let (event, details) = (change.event, change.details);
@@ -26,10 +26,9 @@ pub fn change(client: &Client, change: Change) -> anyhow::Result<Output> {
         correction: change.correction,
         take_over_orders: change.take_over_orders,
     };
-    let path = format!("/v1/events/{event}");
     // With an idempotency key, this may be a retry whose first attempt made the change, so do not compare.
-    let before = client.get::<EventEntry>(&path).ok().filter(|_| !client.has_idempotency_key());
-    let changed: ChangedEvent = client.patch(&path, &body)?;
+    let before = client.send_as::<EventEntry>(&api::get_event(event)).ok().filter(|_| !client.has_idempotency_key());
+    let changed = client.send(&api::ChangeEvent { event_id: event, body })?;
     terminal::warn(&changed.warnings);
     let mut lines = vec![format!("event {event}: {}", changed.entry.label())];
     lines.extend(rows(&changed.entry).map(|(name, value)| format!("  {name}: {value}")));

@@ -4,22 +4,23 @@ use std::path::Path;
 use std::time::{SystemTime, UNIX_EPOCH};
 
 use anyhow::anyhow;
+use onsale_api::operation::ClientOperation;
 use onsale_api::price_preview::{self, Question};
-use onsale_api::responses::{self, Applied, Earnings};
-use onsale_api::timestamp;
+use onsale_api::{responses, timestamp};
 use onsale_plan::Options;
 use onsale_prices::{BYTES_MAX, PriceList};
 use onsale_proto::channel::v1::SeatMap;
 
 use super::args::{Explain, Prices};
 use super::{Output, plans, tables};
+use crate::api;
 use crate::client::Client;
 
 pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
     match verb {
         Prices::Set { event, file } => set(client, event, &file),
         Prices::Earned { event } => {
-            let earnings: Earnings = client.get(&format!("/v1/events/{event}/earnings"))?;
+            let earnings = client.send(&api::GetEarnings { event_id: event })?;
             Output::new(&earnings, tables::earnings(&earnings))
         }
         Prices::Show { event, version } => {
@@ -41,9 +42,8 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
 fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
     // Validate locally first, so that an error names the file.
     read(file)?;
-    let path = format!("/v1/events/{event}/prices");
     let before = get_prices(client, event, None).ok().map(|it| it.version);
-    let applied: Applied = client.put_text(&path, bytes(file)?)?;
+    let applied = client.send(&api::SetPrices { event_id: event, file: bytes(file)?.into() })?;
     crate::terminal::warn(&applied.warnings);
     let prices = get_prices(client, event, None)?;
     let mut table = format!("event {event} uses price list version {}", prices.version);
@@ -58,8 +58,7 @@ fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
 }
 
 fn get_prices(client: &Client, event: u64, version: Option<u32>) -> anyhow::Result<responses::Prices> {
-    let query = version.map_or(String::new(), |version| format!("?version={version}"));
-    client.get(&format!("/v1/events/{event}/prices{query}"))
+    client.send(&api::GetPrices { event_id: event, query: api::PricesQuery { version } })
 }
 
 fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
@@ -105,14 +104,15 @@ fn preview(client: &Client, args: Explain) -> anyhow::Result<Output> {
     let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
     let quote = match args.event {
         Some(event) => {
-            client.post_text(&format!("/v1/events/{event}/prices/explain?{}", query(question)?), bytes(&args.file)?)?
+            let explain = api::ExplainEventPrices { event_id: event, file: bytes(&args.file)?.into() };
+            client.send_request(&explain.write()?.with_query(&query(question))?)?
         }
         None => price_preview::explain(&list, question, now_ms)?,
     };
     Output::new(&quote, tables::quote(&quote, &list.currency()))
 }
 
-fn query(question: Question) -> anyhow::Result<String> {
+fn query(question: Question) -> Vec<(&'static str, Option<String>)> {
     let mut pairs = vec![
         ("at", question.at),
         ("starts_at", question.starts_at),
@@ -123,5 +123,5 @@ fn query(question: Question) -> anyhow::Result<String> {
     ];
     pairs.extend(question.tickets.into_iter().map(|it| ("ticket", Some(it))));
     pairs.extend(question.codes.into_iter().map(|it| ("code", Some(it))));
-    Ok(serde_urlencoded::to_string(pairs)?)
+    pairs
 }

@@ -2,11 +2,11 @@
 
 use clap::builder::PossibleValue;
 use clap::{ArgGroup, Args, Subcommand};
-use onsale_units::url::percent_encode;
-use serde::Serialize;
-use serde_json::{Value, json};
+use onsale_api::requests::{ChangePrivacy, ChangeTerm, ErasureQuery, SubjectOrder, SubjectQuery};
+use serde_json::Value;
 
 use super::Output;
+use crate::api;
 use crate::client::Client;
 use crate::reports::report;
 
@@ -51,7 +51,7 @@ pub enum Privacy {
     },
 }
 
-#[derive(Args, Debug, Serialize)]
+#[derive(Args, Debug)]
 #[command(group(ArgGroup::new("known_by").args(["subject", "email", "phone", "document", "entry", "order", "name"]).required(true)))]
 pub struct Person {
     /// Only data supplied by this partner. Use 0 for in-house data.
@@ -74,22 +74,22 @@ pub struct Person {
     entry: Option<String>,
     /// The buyer of an order, with the rest of the purchase.
     #[arg(long, value_name = "EVENT_ID/ORDER_ID", value_parser = parse_order)]
-    #[serde(skip_serializing_if = "Option::is_none")]
-    order: Option<Order>,
+    order: Option<SubjectOrder>,
     /// Full name. Only `privacy find` accepts it.
     #[arg(long)]
     name: Option<String>,
 }
 
-#[derive(Clone, Debug, Serialize)]
-struct Order {
-    event_id: u64,
-    order_id: String,
+impl From<Person> for SubjectQuery {
+    fn from(Person { partner_id, subject, email, phone, document, entry, order, name }: Person) -> SubjectQuery {
+        SubjectQuery { partner_id, subject, email, phone, document, entry, order, name }
+    }
 }
 
-fn parse_order(text: &str) -> Result<Order, &'static str> {
-    let order =
-        text.split_once('/').and_then(|(event, id)| Some(Order { event_id: event.parse().ok()?, order_id: id.into() }));
+fn parse_order(text: &str) -> Result<SubjectOrder, &'static str> {
+    let order = text
+        .split_once('/')
+        .and_then(|(event, id)| Some(SubjectOrder { event_id: event.parse().ok()?, order_id: id.into() }));
     order.ok_or("must be an event ID and an order ID, separated by a slash")
 }
 
@@ -103,21 +103,24 @@ fn purposes() -> [PossibleValue; 3] {
 
 pub fn run(client: &Client, verb: Privacy) -> anyhow::Result<Output> {
     Ok(match verb {
-        Privacy::Show { event } => render_terms(client.get(&format!("/v1/events/{event}/privacy"))?),
+        Privacy::Show { event } => render_terms(client.json(&api::GetPrivacy { event_id: event })?),
         Privacy::Set { event, real_names, purpose, statement, keep_days } => {
-            let mut change = json!({ "real_names": real_names });
-            if let Some(purpose) = purpose {
-                change[purpose] = json!({ "statement": statement, "keep_days": keep_days });
+            let (mut body, term) =
+                (ChangePrivacy { real_names, ..Default::default() }, ChangeTerm { statement, keep_days });
+            match purpose.as_deref() {
+                Some("contact") => body.contact = term,
+                Some("admission") => body.admission = term,
+                Some("reminder") => body.reminder = term,
+                Some(other) => anyhow::bail!("{other:?} is not a purpose"),
+                None => {}
             }
-            render_terms(client.patch(&format!("/v1/events/{event}/privacy"), &change)?)
+            render_terms(client.json(&api::ChangePrivacyTerms { event_id: event, body })?)
         }
-        Privacy::Find(person) => render_entries(client.post("/v1/subjects/search", &person)?),
-        Privacy::Export(person) => render_entries(client.post("/v1/subjects/export", &person)?),
-        Privacy::Erase(person) => render_erased(client.post("/v1/subjects/erase", &person)?)?,
+        Privacy::Find(person) => render_entries(client.json(&api::FindSubject { body: person.into() })?),
+        Privacy::Export(person) => render_entries(client.json(&api::ExportSubject { body: person.into() })?),
+        Privacy::Erase(person) => render_erased(client.json(&api::EraseSubject { body: person.into() })?)?,
         Privacy::Erasure { receipt } => {
-            let query = receipt.map(|receipt| format!("?receipt={}", percent_encode(&receipt)));
-            let path = format!("/v1/erasures{}", query.unwrap_or_default());
-            report(client.get(&path)?, ERASURE_FIELDS, &[])
+            report(client.json(&api::GetErasure { query: ErasureQuery { receipt } })?, ERASURE_FIELDS, &[])
         }
     })
 }

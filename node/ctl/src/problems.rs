@@ -7,6 +7,7 @@ use std::thread;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, Queue};
 use serde::Serialize;
 
+use crate::api;
 use crate::client::Client;
 
 /// Events are checked in parallel, because a request for one whose leader is down waits for a timeout.
@@ -31,7 +32,7 @@ pub struct ProblemEvent {
 }
 
 pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
-    let EventList { events: mut open, .. } = client.get("/v1/events")?;
+    let EventList { events: mut open, .. } = client.send(&api::list_events())?;
     open.retain(|entry| entry.state == "opened");
     let check_all = |entries: &[EventEntry]| Vec::from_iter(entries.iter().filter_map(|it| check(client, it)));
     let chunks = open.chunks(open.len().div_ceil(THREADS).max(1));
@@ -45,9 +46,8 @@ pub fn list(client: &Client) -> anyhow::Result<ProblemList> {
 }
 
 fn check(client: &Client, entry: &EventEntry) -> Option<ProblemEvent> {
-    let path = format!("/v1/events/{}", entry.event_id);
-    let summary = client.get(&path);
-    let queue = client.get_optional("NO_ROOM", &format!("{path}/queue"));
+    let summary = client.send(&api::get_event(entry.event_id));
+    let queue = client.send_optional("NO_ROOM", &api::GetQueue { event_id: entry.event_id });
     let problems = diagnose(entry, summary, queue);
     (!problems.is_empty()).then(|| ProblemEvent {
         event_id: entry.event_id,

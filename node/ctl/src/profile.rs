@@ -6,12 +6,10 @@ use anyhow::Context as _;
 use clap::{Args, Subcommand};
 use onsale_api::profile::{LanguageChoice, OfferedLanguages, OrganiserQuery, Profile};
 use onsale_api::requests;
-use onsale_api::responses::EventList;
 use onsale_tickets::pdf::Logo;
-use serde_json::Value;
 
 use crate::client::Client;
-use crate::{Output, tables, uploads};
+use crate::{Output, api, tables, uploads};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -93,21 +91,16 @@ pub struct Changes {
 }
 
 impl Owner {
-    fn path(&self) -> anyhow::Result<String> {
-        Ok(format!("/v1/profile?{}", self.query()?))
-    }
-
-    fn query(&self) -> anyhow::Result<String> {
-        let organiser = self.organiser.clone();
-        Ok(serde_urlencoded::to_string(OrganiserQuery { organiser })?)
+    fn query(&self) -> OrganiserQuery {
+        OrganiserQuery { organiser: self.organiser.clone() }
     }
 
     /// Warns of a profile that no event uses, as happens when `--organiser` is misspelt or forgotten.
     fn warn_if_unused(&self, client: &Client) -> anyhow::Result<()> {
-        let session: Value = client.get("/v1/session")?;
+        let session = client.json(&api::GetSession {})?;
         let name = self.organiser.as_deref().or(session["organiser"].as_str());
         let name = name.unwrap_or_default();
-        let events = client.get::<EventList>("/v1/events")?.events;
+        let events = client.send(&api::list_events())?.events;
         if !events.is_empty() && events.iter().all(|event| event.organiser != name) {
             eprintln!(
                 "warning: no event uses this profile yet, because none has the organiser {name:?}. \
@@ -121,29 +114,27 @@ impl Owner {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
-        Verb::Show(owner) => render(&client.get(&owner.path()?)?),
+        Verb::Show(owner) => render(&client.send(&api::GetProfile { query: owner.query() })?),
         Verb::Set(changes) => set(client, *changes),
         Verb::Languages { owner, offered, all } => {
-            let path = format!("/v1/profile/languages?{}", owner.query()?);
+            let query = owner.query();
             if offered.is_empty() && !all {
-                return render_languages(&client.get(&path)?);
+                return render_languages(&client.send(&api::GetOfferedLanguages { query })?);
             }
-            let after: OfferedLanguages = client.put(&path, &LanguageChoice { offered })?;
+            let after = client.send(&api::SetOfferedLanguages { query, body: LanguageChoice { offered } })?;
             _ = owner.warn_if_unused(client);
             render_languages(&after)
         }
         Verb::Remove(owner) => {
-            let (path, empty) = (owner.path()?, Profile::default());
-            let was_empty = client.get::<Profile>(&path)? == empty;
-            client.call("PUT", &path, &empty)?;
+            let was_empty = client.send(&api::GetProfile { query: owner.query() })? == Profile::default();
+            client.execute(&api::SetProfile { query: owner.query(), body: Profile::default() })?;
             Ok(Output::done("profile deleted").unchanged_if(was_empty, "there is no profile"))
         }
     }
 }
 
 fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
-    let path = changes.owner.path()?;
-    let before: Profile = client.get(&path)?;
+    let before = client.send(&api::GetProfile { query: changes.owner.query() })?;
     let mut profile = before.clone();
     let language = requests::language("--language", &changes.language)?;
     let text = profile.texts.entry(language).or_default();
@@ -174,7 +165,7 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
         Logo::decode(&content).with_context(|| file.display().to_string())?;
         profile.logo_id = uploads::add(client, file, content, changes.owner.organiser.clone())?.upload_id;
     }
-    let after: Profile = client.put(&path, &profile)?;
+    let after = client.send(&api::SetProfile { query: changes.owner.query(), body: profile })?;
     // The change has succeeded, so a failure of this check is ignored.
     _ = changes.owner.warn_if_unused(client);
     Ok(render(&after)?.unchanged_if(before == after, "the profile already has these values"))

@@ -7,14 +7,15 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, anyhow, ensure};
 use clap::Subcommand;
 use onsale_api::promo_codes::{FILE_BYTES_MAX, read_file};
-use onsale_api::requests::{GenerateCodes, ImportCodes, RemoveCodes};
-use onsale_api::responses::{CodesAdded, CodesRemoved};
+use onsale_api::reports::Format;
+use onsale_api::requests::{FormatQuery, GenerateCodes, ImportCodes, RemoveCodes};
+use onsale_api::responses::CodesAdded;
 use onsale_api::shared_codes::{CodeScope, ShareCodes, SharedOffers};
 use serde_json::{Value, json};
 
 use crate::client::Client;
 use crate::reports::report;
-use crate::{Output, files};
+use crate::{Output, api, files};
 
 #[derive(Subcommand, Debug)]
 pub enum Codes {
@@ -68,7 +69,7 @@ pub enum Codes {
 pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
     match verb {
         Codes::Generate { event, ask: request } => {
-            let added: CodesAdded = client.post(&format!("/v1/events/{event}/codes/generate"), &request)?;
+            let added = client.send(&api::GenerateCodes { event_id: event, body: request })?;
             if added.uses_per_code.is_none() {
                 eprintln!("{}", describe_use_limit(&added));
             }
@@ -76,13 +77,13 @@ pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
         }
         Codes::Import { event, file, ask: request } => import(client, event, &file, &request),
         Codes::Share { event, request } => {
-            show_shared(&client.put(&format!("/v1/events/{event}/codes/shared"), &request)?)
+            show_shared(&client.send(&api::ShareCodes { event_id: event, body: request })?)
         }
-        Codes::Shared { event } => show_shared(&client.get(&format!("/v1/events/{event}/codes/shared"))?),
+        Codes::Shared { event } => show_shared(&client.send(&api::ListSharedCodes { event_id: event })?),
         Codes::List { event, out: None } => list(client, event),
         Codes::List { event, out: Some(file) } => export(client, event, &file),
         Codes::Remove { event, ask: request } => {
-            let result: CodesRemoved = client.post(&format!("/v1/events/{event}/codes/remove"), &request)?;
+            let result = client.send(&api::RemoveCodes { event_id: event, body: request })?;
             let mut text = format!("codes removed: {}", result.removed);
             if !result.unknown.is_empty() {
                 text += &format!("\nnot found: {}", result.unknown.join(", "));
@@ -98,9 +99,7 @@ fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> an
         let reason = problem.detail.replace("the option `", "`--").replace("--no_header", "--no-header");
         anyhow!("{}: {reason}", file.display())
     })?;
-    let query = serde_urlencoded::to_string(options)?;
-    let path = format!("/v1/events/{event}/codes/import?{query}");
-    let result: CodesAdded = client.post_text(&path, bytes)?;
+    let result = client.send(&api::ImportCodes { event_id: event, query: options.clone(), file: bytes.into() })?;
     let text = format!(
         "{}\n{}: {}\nadded before: {}\nduplicates in the file: {}\n{}",
         result.notes.join("\n"),
@@ -149,7 +148,8 @@ fn describe_use_limit(added: &CodesAdded) -> String {
 }
 
 fn list(client: &Client, event: u64) -> anyhow::Result<Output> {
-    let lines = client.get_bytes(&format!("/v1/events/{event}/codes?format=ndjson"))?;
+    let lines =
+        client.bytes(&api::ListCodes { event_id: event, query: FormatQuery { format: Some(Format::Ndjson) } })?;
     let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines).into_iter().collect::<Result<_, _>>()?;
     let columns = "code rule ticket_type source uses left orders order_numbers discount currency";
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
@@ -162,7 +162,8 @@ fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
         ["csv", "xlsx", "ndjson"].contains(&&*format),
         "cannot tell the format of {name}. End its name in .csv, .xlsx or .ndjson"
     );
-    let bytes = client.get_bytes(&format!("/v1/events/{event}/codes?format={format}"))?;
+    let query = FormatQuery { format: Some(serde_json::from_value(format.into())?) };
+    let bytes = client.bytes(&api::ListCodes { event_id: event, query })?;
     let out = std::fs::File::options().write(true).create(true).truncate(true).mode(0o600).open(file);
     out.and_then(|mut out| out.write_all(&bytes)).with_context(|| format!("cannot write {name}"))?;
     Ok(Output::done(&format!("wrote {name}")))

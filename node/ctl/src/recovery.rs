@@ -3,11 +3,10 @@
 use std::time::{Duration, Instant};
 
 use onsale_api::recovery::{ContinueRecovery, LastRecovery, RecoveryKind, RecoveryReport, RecoveryStep};
-use serde_json::json;
 
-use crate::Output;
 use crate::client::Client;
 use crate::standby::WATCH_TIMEOUT;
+use crate::{Output, api};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(200);
 
@@ -31,11 +30,11 @@ pub enum Verb {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let last: LastRecovery = match verb {
-        Verb::Show { wait: false } => client.get("/v1/recovery")?,
+        Verb::Show { wait: false } => client.send(&api::GetRecovery {})?,
         Verb::Show { wait: true } => await_end(client)?,
         Verb::Continue { accept_data_loss } => resume(client, accept_data_loss)?,
         Verb::Acknowledge => {
-            client.call("POST", "/v1/recovery/acknowledge", &json!({}))?;
+            client.execute(&api::AcknowledgeRecovery {})?;
             return Ok(Output::done("the report is acknowledged"));
         }
     };
@@ -43,13 +42,13 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
 }
 
 fn resume(client: &Client, accept_data_loss: bool) -> anyhow::Result<LastRecovery> {
-    client.post::<LastRecovery>("/v1/recovery/continue", &ContinueRecovery { accept_data_loss })?;
+    client.send(&api::ResumeRecovery { body: ContinueRecovery { accept_data_loss } })?;
     await_end(client)
 }
 
 /// Lets a restore with `--review` finish, if one is waiting.
 pub(crate) fn end_review(client: &Client) -> anyhow::Result<()> {
-    let LastRecovery { recovery } = client.get("/v1/recovery")?;
+    let LastRecovery { recovery } = client.send(&api::GetRecovery {})?;
     if recovery.is_some_and(|it| it.step == RecoveryStep::Reinstating && !it.kind.is_takeover()) {
         resume(client, false)?;
     }
@@ -69,7 +68,7 @@ pub(crate) fn await_report(client: &Client) -> String {
 fn await_end(client: &Client) -> anyhow::Result<LastRecovery> {
     let deadline = Instant::now() + WATCH_TIMEOUT;
     loop {
-        let last: LastRecovery = client.get("/v1/recovery")?;
+        let last = client.send(&api::GetRecovery {})?;
         let is_running =
             last.recovery.as_ref().is_some_and(|it| it.step != RecoveryStep::Done && it.obstacle.is_none());
         if !is_running || Instant::now() > deadline {

@@ -4,8 +4,8 @@ use anyhow::{Context as _, ensure};
 use clap::Args;
 use onsale_api::rehearsal::{RehearsalReport, RehearsalStep, RehearsalVerdict, StartRehearsal};
 
-use crate::Output;
 use crate::client::Client;
+use crate::{Output, api};
 
 #[derive(Args, Debug)]
 pub struct Rehearse {
@@ -27,12 +27,13 @@ pub struct Rehearse {
 }
 
 pub fn run(client: &Client, options: Rehearse, json: bool) -> anyhow::Result<()> {
-    let path = format!("/v1/events/{}/checklist/rehearsal", options.event);
+    let event_id = options.event;
     let report: RehearsalReport = if options.last {
-        client.get(&path)?
+        client.send(&api::GetRehearsal { event_id, query: Default::default() })?
     } else {
         let (to, dkim_selector) = (options.to.unwrap_or_default(), options.dkim_selector.unwrap_or_default());
-        client.post(&path, &StartRehearsal { to, dkim_selector, ..Default::default() })?
+        let start = serde_json::to_vec(&StartRehearsal { to, dkim_selector, ..Default::default() })?;
+        client.send(&api::RehearseSale { event_id, file: start.into() })?
     };
     let summary = &report.summary;
     let at =

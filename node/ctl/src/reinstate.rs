@@ -14,6 +14,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use onsale_api::gap::{Gap, Line};
+use onsale_api::operation::ClientOperation;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedSeats};
 use onsale_api::responses::Reinstated;
@@ -21,6 +22,7 @@ use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 use super::{Output, files};
+use crate::api;
 use crate::client::Client;
 
 /// The attempts per request, enough to outlast a leader election or the move of an event.
@@ -150,7 +152,7 @@ fn pause_unprotected(client: &Client, report: &mut Report) -> anyhow::Result<()>
     let unprotected = report.unfit.iter().filter(|it| !it.not_kept.is_empty());
     for event_id in BTreeSet::from_iter(unprotected.map(|it| it.event_id)) {
         // An event that is not on sale refuses this.
-        if post::<serde_json::Value>(client, event_id, "pause", &serde_json::json!({}))?.is_ok() {
+        if send(client, &api::PauseSale { event_id })?.is_ok() {
             report.paused_events.push(event_id);
         }
     }
@@ -164,7 +166,7 @@ type Outcome = Result<Reinstated, String>;
 fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
     match &line.by_hand {
         Some(reason) => Ok(Err(format!("needs manual action: {reason}"))),
-        None => post(client, line.event_id, "reinstatements", &line.request),
+        None => send(client, &api::ReinstateOrder { event_id: line.event_id, body: line.request.clone() }),
     }
 }
 
@@ -217,10 +219,11 @@ fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
         price: None,
         ..line.request.clone()
     };
-    let mut outcome: Outcome = post(client, line.event_id, "reinstatements", &seats)?;
+    let block = api::ReinstateOrder { event_id: line.event_id, body: seats };
+    let mut outcome = send(client, &block)?;
     // Blocking is refused as a whole when a buyer takes one of the seats at that moment.
     if outcome.as_ref().is_ok_and(|it| !it.not_kept.is_empty()) {
-        outcome = post(client, line.event_id, "reinstatements", &seats)?;
+        outcome = send(client, &block)?;
     }
     Ok(outcome.unwrap_or_else(|reason| Reinstated {
         not_kept: vec![format!("all its places ({reason})")],
@@ -229,16 +232,13 @@ fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
 }
 
 /// Calls one of an event's routes. The inner error says why this call is refused; the outer one ends the command.
-fn post<T: DeserializeOwned>(
+fn send<O: ClientOperation<Response: DeserializeOwned>>(
     client: &Client,
-    event_id: u64,
-    route: &str,
-    body: &impl Serialize,
-) -> anyhow::Result<Result<T, String>> {
-    let path = format!("/v1/events/{event_id}/{route}");
+    operation: &O,
+) -> anyhow::Result<Result<O::Response, String>> {
     let mut attempts = 1..ATTEMPTS;
     loop {
-        let error = match client.post(&path, body) {
+        let error = match client.send(operation) {
             Ok(result) => return Ok(Ok(result)),
             Err(error) => error,
         };

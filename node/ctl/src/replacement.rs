@@ -7,6 +7,7 @@ use onsale_api::requests::Replace;
 use onsale_api::responses::{GroupList, GroupView};
 
 use super::Output;
+use crate::api;
 use crate::client::Client;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
@@ -14,11 +15,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(500);
 const WATCH_TIMEOUT: Duration = Duration::from_secs(600);
 
 pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result<Output> {
-    let path = format!("/v1/nodes/{node}/replace");
     let body = Replace { peer_address: at };
-    if let Err(error) = client.call("POST", &path, &body) {
+    if let Err(error) = client.execute(&api::ReplaceNode { node_id: node, body }) {
         // If the command is repeated while the node is catching up, only show the progress.
-        let in_progress = !pending_groups(&client.get("/v1/groups")?, node).is_empty();
+        let in_progress =
+            !pending_groups(&client.send(&api::ListGroups { query: Default::default() })?, node).is_empty();
         if !in_progress || !error.to_string().contains("nothing to replace") {
             return Err(error);
         }
@@ -30,7 +31,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
     let started = Instant::now();
     let mut pending: BTreeSet<u32> = BTreeSet::new();
     loop {
-        let groups: GroupList = client.get("/v1/groups")?;
+        let groups = client.send(&api::ListGroups { query: Default::default() })?;
         let behind = pending_groups(&groups, node);
         for group in pending.difference(&behind) {
             eprintln!("  group {group}: node {node} is a voter again");

@@ -7,11 +7,10 @@ use std::time::Duration;
 use anyhow::Context as _;
 use onsale_api::revision::{CategoryPrice, NewCapacity, RevisePlan, Revised, SectionChoice};
 use onsale_proto::channel::v1::SeatMap;
-use serde_json::Value;
 
 use crate::args::Revise;
 use crate::client::Client;
-use crate::{Output, plans, tables, terminal};
+use crate::{Output, api, plans, tables, terminal};
 
 /// How long a node may take to read and replicate a large plan.
 const TIMEOUT: Duration = Duration::from_secs(120);
@@ -31,7 +30,7 @@ pub(crate) fn revise(client: &Client, args: Revise) -> anyhow::Result<Output> {
     if let Some(hall) = args.hall {
         request.hall_id = Some(hall_id(client, &hall)?);
     }
-    send(client, args.event, &request)
+    send(client, args.event, request)
 }
 
 pub(crate) fn set_capacity(
@@ -43,7 +42,7 @@ pub(crate) fn set_capacity(
 ) -> anyhow::Result<Output> {
     let section = SectionChoice::Name(section);
     let request = RevisePlan { capacities: vec![NewCapacity { section, capacity }], preview, ..RevisePlan::default() };
-    send(client, event, &request)
+    send(client, event, request)
 }
 
 /// Returns whether an event sells exactly the places of a map. Their indices may differ after a revision.
@@ -53,18 +52,18 @@ pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::
         preview: true,
         ..RevisePlan::default()
     };
-    Ok(post(client, event, &request)?.changes.is_empty())
+    Ok(post(client, event, request)?.changes.is_empty())
 }
 
 /// Returns whether a plan's file blocks seats that the event has on sale.
 pub(crate) fn blocks_more(client: &Client, event: u64, file: &Path) -> anyhow::Result<bool> {
     let plan = Some(serde_json::from_slice(&plans::read(file)?)?);
-    Ok(post(client, event, &RevisePlan { plan, preview: true, ..RevisePlan::default() })?.newly_blocked > 0)
+    Ok(post(client, event, RevisePlan { plan, preview: true, ..RevisePlan::default() })?.newly_blocked > 0)
 }
 
 /// Finds a saved hall by its ID or unique name.
 pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
-    let list: Value = client.get("/v1/halls")?;
+    let list = client.json(&api::ListHalls { query: Default::default() })?;
     let halls = list["halls"].as_array().into_iter().flatten();
     let halls = Vec::from_iter(halls.filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
     let mut found = halls.iter().filter(|(id, name)| *id == text || onsale_units::text::same_in_order(name, text));
@@ -75,12 +74,11 @@ pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
     })
 }
 
-fn post(client: &Client, event: u64, request: &RevisePlan) -> anyhow::Result<Revised> {
-    let path = format!("/v1/events/{event}/plan/revisions");
-    client.with_timeout(TIMEOUT).post(&path, request)
+fn post(client: &Client, event: u64, request: RevisePlan) -> anyhow::Result<Revised> {
+    client.with_timeout(TIMEOUT).send(&api::RevisePlan { event_id: event, body: request })
 }
 
-fn send(client: &Client, event: u64, request: &RevisePlan) -> anyhow::Result<Output> {
+fn send(client: &Client, event: u64, request: RevisePlan) -> anyhow::Result<Output> {
     let revised = post(client, event, request)?;
     terminal::warn(&revised.warnings);
     let mut text = String::new();

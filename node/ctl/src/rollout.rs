@@ -15,11 +15,12 @@ use std::time::{Duration, Instant};
 use anyhow::{Context as _, anyhow, bail, ensure};
 use clap::value_parser;
 use health::{Health, Node, Version};
-use onsale_cluster::level;
+use onsale_map::level;
 
 use self::alerts::Alerts;
 use self::lock::Lock;
 use super::Output;
+use crate::api;
 use crate::client::Client;
 use crate::top::poll::Poller;
 
@@ -105,7 +106,7 @@ pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
 
 /// Asks for nothing but the level, because an older release lacks other routes and fields.
 fn served_level(client: &Client) -> anyhow::Result<u64> {
-    let nodes: serde_json::Value = client.get("/v1/nodes")?;
+    let nodes = client.json(&api::ListNodes {})?;
     let log_level = nodes["log_level"].as_u64().unwrap_or(0);
     ensure!(
         log_level >= u64::from(level::SERVED),

@@ -7,7 +7,7 @@ use clap::Subcommand;
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 
 use crate::client::Client;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Safety {
@@ -54,11 +54,11 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
 
 /// Also returns the events that cannot be read.
 fn list(client: &Client) -> anyhow::Result<(Vec<UnsafeSetting>, Vec<u64>)> {
-    let UnsafeSettings { mut settings, events_elsewhere } = client.get("/v1/unsafe-settings")?;
+    let UnsafeSettings { mut settings, events_elsewhere } = client.send(&api::ListUnsafeSettings {})?;
     let mut unread = Vec::new();
     for event_id in events_elsewhere {
         // A frozen or unreachable event must not hide the others.
-        match client.get::<UnsafeSettings>(&format!("/v1/events/{event_id}/unsafe-settings")) {
+        match client.send(&api::ListUnsafeEventSettings { event_id }) {
             Ok(found) => settings.extend(found.settings),
             Err(error) => {
                 eprintln!("warning: cannot check event {event_id}: {error:#}");

@@ -4,9 +4,9 @@ use onsale_api::ledger::format_amount;
 use onsale_api::revision::SectionChoice;
 use onsale_api::section_status::{NewSectionStatus, SectionStatusChange, SetSectionStatus};
 
-use crate::Output;
 use crate::args::Sections;
 use crate::client::Client;
+use crate::{Output, api};
 
 pub(crate) fn set(
     client: &Client,
@@ -21,7 +21,7 @@ pub(crate) fn set(
         keep_passes,
         preview: args.dry_run,
     };
-    let change: SectionStatusChange = client.post(&format!("/v1/events/{}/sections/status", args.event), &request)?;
+    let change = client.send(&api::SetSectionStatus { event_id: args.event, body: request })?;
     let SectionStatusChange { orders, tickets, holds, .. } = change;
     let count = change.sections.len();
     let mut text = match status {

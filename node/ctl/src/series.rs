@@ -5,18 +5,15 @@ use std::path::PathBuf;
 
 use anyhow::bail;
 use clap::Subcommand;
-use onsale_api::listing::Listing;
 use onsale_api::responses::{EventEntry, EventList};
 use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Skipped, Unchanged};
-use onsale_api::series::details::{DescribeSeries, SeriesDescription};
-use onsale_api::series::{
-    self, ChangeSeries, CopiedEvent, CopyEvent, PerformanceFilter, Repetition, SeriesResult, SeriesState,
-};
+use onsale_api::series::details::DescribeSeries;
+use onsale_api::series::{ChangeSeries, CopyEvent, PerformanceFilter, Repetition, SeriesResult, SeriesState};
 use serde_json::json;
 
 use crate::catalogue::{Catalogue, date, start_ms};
 use crate::client::Client;
-use crate::{Output, event_names, files, tables, terminal};
+use crate::{Output, api, event_names, files, tables, terminal};
 
 #[derive(Subcommand, Debug)]
 pub enum Series {
@@ -118,15 +115,12 @@ impl SetSeries {
 }
 
 pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> {
-    let path = |text: &str| {
-        let id = event_names::find_in_series(&event_names::list(client, text)?, text)?;
-        anyhow::Ok(format!("/v1/events/{id}/series"))
-    };
+    let find = |text: &str| event_names::find_in_series(&event_names::list(client, text)?, text);
     match verb {
         Series::List => list(client),
-        Series::Details(edit) => details(client, &format!("{}/details", path(&edit.performance)?), *edit, json),
+        Series::Details(edit) => details(client, find(&edit.performance)?, *edit, json),
         Series::Show { performance } => {
-            let series: series::Series = client.get(&path(&performance)?)?;
+            let series = client.send(&api::GetSeries { event_id: find(&performance)? })?;
             if series.series_id.is_none() {
                 eprintln!("note: this event is not part of a series");
             }
@@ -138,11 +132,12 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             Output::new(&series, tables::events(&list, &catalogue))
         }
         Series::Create { performance, rule, inherit, copy_overrides } => {
-            let path = path(&performance)? + if copy_overrides && !inherit { "?inherit=false" } else { "" };
-            if rule.dry_run {
-                return Ok(show(&client.post(&path, &rule)?)?.unchanged_if(true, "this was a dry run"));
+            let query = api::AddDatesQuery { inherit: (copy_overrides && !inherit).then_some(false) };
+            let add = api::AddSeriesDates { event_id: find(&performance)?, query, body: *rule };
+            if add.body.dry_run {
+                return Ok(show(&client.send(&add)?)?.unchanged_if(true, "this was a dry run"));
             }
-            send_until_done(|| client.post(&path, &rule), json)
+            send_until_done(|| client.send(&add), json)
         }
         Series::Set(set) => {
             set.check_selection()?;
@@ -156,20 +151,20 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
                 state: set.state,
                 only: set.only,
             };
-            let path = path(&set.performance)?;
-            send_until_done(|| client.patch(&path, &change), json)
+            let change = api::ChangeSeries { event_id: find(&set.performance)?, body: change };
+            send_until_done(|| client.send(&change), json)
         }
     }
 }
 
 pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> anyhow::Result<Output> {
-    let copied: CopiedEvent = client.post(&format!("/v1/events/{event}/copy"), copy)?;
+    let copied = client.send(&api::CopyEvent { event_id: event, body: copy.clone() })?;
     terminal::warn(&copied.warnings);
     Output::new(&copied, format!("event {} was created as a draft", copied.event_id))
 }
 
-fn details(client: &Client, path: &str, edit: EditDetails, json: bool) -> anyhow::Result<Output> {
-    let mut series: SeriesDescription = client.get(path)?;
+fn details(client: &Client, event_id: u64, edit: EditDetails, json: bool) -> anyhow::Result<Output> {
+    let mut series = client.send(&api::GetSeriesDetails { event_id })?;
     let sets_text = [&edit.name, &edit.venue, &edit.address].iter().any(|it| it.is_some());
     if !sets_text && edit.listing_of.is_none() && edit.reset.is_empty() {
         let mut table = tables::new_table(&["detail", "value"]);
@@ -190,11 +185,12 @@ fn details(client: &Client, path: &str, edit: EditDetails, json: bool) -> anyhow
         ..DescribeSeries::default()
     };
     if let Some(event) = edit.listing_of {
-        let listing: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
+        let listing = client.send(&api::GetListing { event_id: event })?;
         (change.kind, change.city) = (Some(listing.kind), Some(listing.city));
         (change.texts, change.media) = (Some(listing.texts), Some(listing.media));
     }
-    send_until_done(|| client.patch(path, &change), json)
+    let change = api::DescribeSeries { event_id, body: change };
+    send_until_done(|| client.send(&change), json)
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
@@ -249,7 +245,7 @@ fn show(result: &SeriesResult) -> anyhow::Result<Output> {
 }
 
 fn list(client: &Client) -> anyhow::Result<Output> {
-    let mut events = client.get::<EventList>("/v1/events")?.events;
+    let mut events = client.send(&api::list_events())?.events;
     events.sort_by_key(start_ms);
     let mut all = BTreeMap::<u64, Vec<EventEntry>>::new();
     for event in events {

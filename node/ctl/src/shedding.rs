@@ -5,11 +5,10 @@ use onsale_api::local_time;
 use onsale_api::requests::{SetBreaker, SetShedding};
 use onsale_api::responses::Shedding;
 use onsale_api::shedding::Class;
-use serde_json::Value;
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Args, Debug)]
 pub struct Shed {
@@ -46,9 +45,9 @@ pub enum Breakers {
 pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<Output> {
     let shedding: Shedding = if off || class.is_some() {
         let request = SetShedding { through: class, for_s: time };
-        client.put("/v1/shedding", &request)?
+        client.send(&api::OverrideShedding { body: request })?
     } else {
-        client.get("/v1/shedding")?
+        client.send(&api::GetShedding {})?
     };
     let until = shedding.until.as_deref().map(local_time::utc_and_local);
     let text = format!(
@@ -62,9 +61,9 @@ pub fn shed(client: &Client, Shed { class, time, off }: Shed) -> anyhow::Result<
 }
 
 pub fn breakers(client: &Client, verb: Breakers) -> anyhow::Result<Output> {
-    let set = |name, open_for_s| client.put("/v1/breakers", &SetBreaker { name, open_for_s });
-    let list: Value = match verb {
-        Breakers::List => client.get("/v1/breakers")?,
+    let set = |name, open_for_s| client.json(&api::OverrideBreaker { body: SetBreaker { name, open_for_s } });
+    let list = match verb {
+        Breakers::List => client.json(&api::ListBreakers {})?,
         Breakers::Open { name, time } => set(name, Some(time))?,
         Breakers::Close { name } => set(name, None)?,
     };

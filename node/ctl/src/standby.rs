@@ -9,10 +9,9 @@ use std::time::{Duration, Instant};
 use anyhow::bail;
 use onsale_api::requests::TakeOver;
 use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
-use onsale_units::url::percent_encode;
-use serde_json::json;
 
 use super::{Output, tables};
+use crate::api;
 use crate::client::Client;
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
@@ -55,11 +54,11 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::Show => {
-            let standby: Standby = client.get("/v1/standby")?;
+            let standby = client.send(&api::GetStandby { query: Default::default() })?;
             Output::new(&standby, table(&standby))
         }
         Verb::Add { node } => {
-            client.call("POST", &format!("/v1/nodes/{node}/standby"), &json!({}))?;
+            client.execute(&api::MakeStandby { node_id: node })?;
             let text = format!(
                 "node {node} is now a standby. Follow its progress with `onsale ctl standby \
                  show`"
@@ -68,7 +67,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
         }
         // Without `--lose-since`, a forced takeover only shows what would be lost.
         Verb::TakeOver { site, force: true, lose_since: None, .. } => {
-            let standby: Standby = client.get(&format!("/v1/standby?site={}", percent_encode(&site)))?;
+            let standby = client.send(&api::GetStandby { query: api::SiteQuery { site: Some(site.clone()) } })?;
             if standby.nodes.is_empty() {
                 bail!(
                     "site {site:?} has no standby nodes. List sites with `onsale ctl nodes \
@@ -99,13 +98,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             )
         }
         Verb::TakeOver { site, lose_since, lose_event, without, primary_is_off, force: _ } => {
-            take_over(client, &TakeOver { site, lose_since, lose_events: lose_event, without, primary_is_off })
+            take_over(client, TakeOver { site, lose_since, lose_events: lose_event, without, primary_is_off })
         }
     }
 }
 
-fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
-    let takeover: TakenOver = client.with_timeout(WATCH_TIMEOUT).post("/v1/standby/take-over", request)?;
+fn take_over(client: &Client, body: TakeOver) -> anyhow::Result<Output> {
+    let site = body.site.clone();
+    let takeover = client.with_timeout(WATCH_TIMEOUT).send(&api::ActivateStandby { body })?;
     let mut lines = Vec::new();
     if let Some(standby) = &takeover.forced_from {
         lines.push(table(standby));
@@ -118,8 +118,8 @@ fn take_over(client: &Client, request: &TakeOver) -> anyhow::Result<Output> {
         lines.push(crate::recovery::await_report(client));
     }
     lines.extend(affected_events(&takeover));
-    let replicas = watch(client, &request.site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;
-    lines.push(format!("Site {} is now active, with {replicas} replicas of each group.", request.site));
+    let replicas = watch(client, &site).inspect_err(|_| eprintln!("{}", lines.join("\n")))?;
+    lines.push(format!("Site {site} is now active, with {replicas} replicas of each group."));
     Output::new(&takeover, lines.join("\n"))
 }
 
@@ -146,7 +146,7 @@ pub(crate) fn affected_events(takeover: &TakenOver) -> Vec<String> {
 fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
     let started = Instant::now();
     loop {
-        let NodeList { mut nodes, .. } = client.get("/v1/nodes")?;
+        let NodeList { mut nodes, .. } = client.send(&api::ListNodes {})?;
         nodes.retain(|node| node.site == site);
         let is_on_site = |id: &u64| nodes.iter().any(|node| node.node_id == *id);
         let has_switched = |group: &&GroupView| {
@@ -154,7 +154,7 @@ fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
             members.any(|member| member.state == "leader" && is_on_site(&member.node_id))
                 && group.voters.iter().all(is_on_site)
         };
-        let GroupList { groups, .. } = client.get("/v1/groups")?;
+        let GroupList { groups, .. } = client.send(&api::ListGroups { query: Default::default() })?;
         let Some(behind) = groups.iter().find(|group| !has_switched(group)) else {
             return Ok(groups.iter().map(|it| it.voters.len()).min().unwrap_or(0));
         };

@@ -9,24 +9,23 @@ mod seats;
 
 use comfy_table::presets::NOTHING;
 use comfy_table::{CellAlignment, ContentArrangement, Table};
+pub use forecast::{forecast, recommendations};
+pub(crate) use forecast::{price_decision, price_proposal};
 use onsale_api::requests::Channel;
 use onsale_api::responses::{
     EventEntry, EventList, EventSummary, FatalZone, GroupList, KeyList, NodeList, NodeView, PartnerList, PassKeyList,
     Queue, Upgrade,
 };
 use onsale_plan::Report;
+pub use orders::{holds, orders};
+pub use prices::{earnings, prices, quote};
+pub(crate) use seats::seat_list;
+pub use seats::{applied, blocked, layout};
 use serde_json::Value;
 
 use crate::catalogue::{Catalogue, local_start, start_ms};
 use crate::problems::ProblemList;
 use crate::venue_time;
-
-pub use forecast::{forecast, recommendations};
-pub(crate) use forecast::{price_decision, price_proposal};
-pub use orders::{holds, orders};
-pub use prices::{earnings, prices, quote};
-pub(crate) use seats::seat_list;
-pub use seats::{applied, blocked, layout};
 
 /// Returns "1 seat" or "2 seats".
 pub(crate) fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
@@ -264,12 +263,12 @@ pub fn upgrade(upgrade: &Upgrade) -> String {
     let is_ready = nodes.iter().all(|node| node.missing.is_empty());
     let next = match (finished, is_ready) {
         (true, _) => "the upgrade is finished".to_owned(),
-        (false, false) if *log_level < onsale_cluster::level::SERVED => {
+        (false, false) if *log_level < onsale_map::level::SERVED => {
             "nothing is served until the data is migrated. Start the new version on the remaining nodes, or name lost \
              ones in `onsale ctl upgrade finish --without`"
                 .to_owned()
         }
-        (false, _) if *log_level < onsale_cluster::level::SERVED || log_level == highest_log_level => {
+        (false, _) if *log_level < onsale_map::level::SERVED || log_level == highest_log_level => {
             "the data is being migrated".to_owned()
         }
         (false, true) => format!(

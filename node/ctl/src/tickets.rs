@@ -1,17 +1,17 @@
 //! `onsale ctl tickets`: verifies a ticket code, and prints the public key for scanners.
 
-use onsale_api::responses::{ScannerKey, TicketCheck};
-use serde_json::json;
+use onsale_api::requests::TicketCode;
+use onsale_api::responses::TicketCheck;
 
 use super::Output;
 use super::args::Tickets;
+use crate::api;
 use crate::client::Client;
 
 pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Output> {
     match verb {
         Tickets::Check { event, code, exit_zero } => {
-            let path = format!("/v1/events/{event}/tickets/check");
-            let check: TicketCheck = client.post(&path, &json!({ "code": code }))?;
+            let check = client.send(&api::CheckTicket { event_id: event, body: TicketCode { code } })?;
             let output = Output::new(&check, describe(&check))?;
             if !check.is_good && !exit_zero {
                 crate::print(output, as_json)?;
@@ -20,7 +20,7 @@ pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Outp
             Ok(output)
         }
         Tickets::Key { event } => {
-            let key: ScannerKey = client.get(&format!("/v1/events/{event}/tickets/key"))?;
+            let key = client.send(&api::GetScannerKey { event_id: event })?;
             Output::new(&key, key.public_key.clone())
         }
     }

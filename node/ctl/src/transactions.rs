@@ -2,12 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use onsale_api::transactions::{ITEMS_MAX, ResolverStarted, TransactionList, name_actor, name_work};
-use onsale_units::url::percent_encode;
-use serde_json::json;
+use onsale_api::transactions::{ITEMS_MAX, ResolverQuery, ResolverStarted, TransactionList, name_actor, name_work};
 
 use crate::client::Client;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 #[derive(clap::Subcommand, Debug)]
 pub enum Verb {
@@ -29,7 +27,7 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
         Verb::List => {
-            let list: TransactionList = client.get("/v1/transactions")?;
+            let list = client.send(&api::ListTransactions {})?;
             Output::new(&list, describe(&list))
         }
         Verb::Resolve { actor } => {
@@ -40,16 +38,14 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             Output::new(&started, text)
         }
         Verb::Dismiss { id } => {
-            let path = format!("/v1/discrepancies/{}", percent_encode(&id));
-            client.call("DELETE", &path, &json!({}))?;
+            client.execute(&api::DismissDiscrepancy { discrepancy_id: id.clone() })?;
             Ok(Output::done(&format!("discrepancy {id} is dismissed")))
         }
     }
 }
 
 pub fn resolve(client: &Client, actor: Option<u64>) -> anyhow::Result<ResolverStarted> {
-    let query = actor.map_or_else(String::new, |id| format!("?actor_id={id}"));
-    let started: ResolverStarted = client.post(&format!("/v1/transactions/resolve{query}"), &json!({}))?;
+    let started = client.send(&api::StartResolver { query: ResolverQuery { actor_id: actor } })?;
     anyhow::ensure!(
         started.unreachable_actors.is_empty(),
         "cannot start the resolver in {}: there was no answer in time. Check `onsale ctl groups list`, and repeat \

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use onsale_api::responses::EventSummary;
+use onsale_api::operation::{ClientOperation, Outgoing};
 use onsale_api::timestamp;
 use serde_json::{Map, Value, json};
 
@@ -13,12 +13,12 @@ use crate::args::{Events, Groups, Nodes, Noun, Queue, RuleChanges};
 use crate::client::Client;
 use crate::privacy::Privacy;
 use crate::shedding::Breakers;
-use crate::{events, standby};
+use crate::{api, events, standby};
 
 const READ_TIMEOUT: Duration = Duration::from_secs(1);
 
 /// An API path, the fields that its response would have after the command, and the message if it has them already.
-type Goal = (String, Value, &'static str);
+type Goal = (Outgoing, Value, &'static str);
 
 /// Returns why the command will have no effect. Call it before the command.
 pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
@@ -30,22 +30,22 @@ pub fn reason(client: &Client, noun: &Noun) -> Option<&'static str> {
     if let Noun::Events { verb: Events::Rules(set) } = noun
         && set.rules != RuleChanges::default()
     {
-        let current: EventSummary = client.get(&format!("/v1/events/{}", set.event)).ok()?;
+        let current = client.send(&api::get_event(set.event)).ok()?;
         let is_same = events::merge_rules(&current.rules, set.rules.clone()) == current.rules;
         return is_same.then_some("the event already has these rules");
     }
-    let (path, desired, reason) = event_goal(noun).or_else(|| cluster_goal(noun))?;
-    contains(&client.get::<Value>(&path).ok()?, &desired).then_some(reason)
+    let (request, desired, reason) = event_goal(noun).or_else(|| cluster_goal(noun))?;
+    contains(&client.send_request::<Value>(&request).ok()?, &desired).then_some(reason)
 }
 
-/// Runs a command, and returns whether `path` reads the same before and after it.
+/// Runs a command, and returns whether `resource` reads the same before and after it.
 pub(crate) fn run_and_compare<T>(
     client: &Client,
-    path: &str,
+    resource: &impl ClientOperation,
     command: impl FnOnce() -> anyhow::Result<T>,
 ) -> anyhow::Result<(T, bool)> {
     let read = || {
-        let mut current: Map<String, Value> = client.with_timeout(READ_TIMEOUT).get(path).ok()?;
+        let mut current: Map<String, Value> = client.with_timeout(READ_TIMEOUT).send_as(resource).ok()?;
         // Even a command without effect advances the log.
         current.remove("applied_index");
         current.remove("digest");
@@ -60,18 +60,20 @@ fn event_goal(noun: &Noun) -> Option<Goal> {
     let utc = |text: &str| timestamp::parse(text).map(timestamp::format).unwrap_or_default();
     Some(match noun {
         Noun::Events { verb: Events::Note { event, note } } => {
-            (format!("/v1/events/{event}"), json!({ "note": note }), "the event already has this note")
+            (api::get_event(*event).write().ok()?, json!({ "note": note }), "the event already has this note")
         }
         Noun::Queue { verb: Queue::Move { event, lobby_at, opens_at } } => (
-            format!("/v1/events/{event}/queue"),
+            api::GetQueue { event_id: *event }.write().ok()?,
             json!({ "lobby_at": utc(lobby_at), "opens_at": utc(opens_at) }),
             "the waiting room already has these times",
         ),
-        Noun::AfterSaleCommand(AfterSaleCommand::Returns(Returns::CancelEvent { event, .. })) => {
-            (format!("/v1/events/{event}/returns"), json!({ "fate": "cancelled" }), "the event was already cancelled")
-        }
+        Noun::AfterSaleCommand(AfterSaleCommand::Returns(Returns::CancelEvent { event, .. })) => (
+            api::GetReturns { event_id: *event }.write().ok()?,
+            json!({ "fate": "cancelled" }),
+            "the event was already cancelled",
+        ),
         Noun::Privacy(Privacy::Set { event, real_names, purpose, statement, keep_days }) => (
-            format!("/v1/events/{event}/privacy"),
+            api::GetPrivacy { event_id: *event }.write().ok()?,
             json!({
                 "real_names": real_names,
                 "purposes": [{ "purpose": purpose, "statement": statement, "keep_days": keep_days }],
@@ -85,14 +87,14 @@ fn event_goal(noun: &Noun) -> Option<Goal> {
 fn cluster_goal(noun: &Noun) -> Option<Goal> {
     let in_state = |node: u64, state: &str, reason: &'static str| {
         let desired = json!({ "nodes": [{ "node_id": node, "state": state, "silent": false }] });
-        ("/v1/nodes".to_owned(), desired, reason)
+        (api::request::<api::ListNodes>(), desired, reason)
     };
     Some(match noun {
         Noun::Nodes { verb } => match verb {
             Nodes::Promote { node } => in_state(*node, "active", "the node is already active"),
             Nodes::Drain { node } => in_state(*node, "draining", "the node is already draining"),
             Nodes::SetAddress { node, peer_address, partner_address, http_address } => (
-                "/v1/nodes".to_owned(),
+                api::request::<api::ListNodes>(),
                 json!({ "nodes": [{
                     "node_id": node, "peer_address": peer_address,
                     "partner_address": partner_address, "http_address": http_address,
@@ -100,31 +102,33 @@ fn cluster_goal(noun: &Noun) -> Option<Goal> {
                 "the node already has these addresses",
             ),
             Nodes::LogFilter { node, filter: Some(filter) } => (
-                format!("/v1/nodes/{node}/log-filter"),
+                api::GetLogFilter { node_id: *node }.write().ok()?,
                 json!({ "filter": filter }),
                 "the node already uses this filter",
             ),
-            Nodes::Sampling { node, ratio: Some(ratio) } => {
-                (format!("/v1/nodes/{node}/sampling"), json!({ "ratio": ratio }), "the node already uses this ratio")
-            }
+            Nodes::Sampling { node, ratio: Some(ratio) } => (
+                api::GetSampling { node_id: *node }.write().ok()?,
+                json!({ "ratio": ratio }),
+                "the node already uses this ratio",
+            ),
             _ => return None,
         },
         Noun::Standby(standby::Verb::Add { node }) => in_state(*node, "standby", "the node is already a standby"),
         Noun::Groups { verb: Groups::Transfer { group, to } } => (
-            "/v1/groups".to_owned(),
+            api::request::<api::ListGroups>(),
             json!({ "groups": [{ "group_id": group, "leader": to }] }),
             "that node already leads the group",
         ),
         Noun::Breakers(Breakers::Close { name }) => (
-            "/v1/breakers".to_owned(),
+            api::request::<api::ListBreakers>(),
             json!({ "breakers": [{ "name": name, "state": "closed", "failures": 0 }] }),
             "the breaker was already closed",
         ),
         Noun::Upgrade { verb: Some(crate::args::Upgrade::Finish { dry_run: false, .. }) } => {
-            ("/v1/upgrade".to_owned(), json!({ "finished": true }), "the upgrade was already finished")
+            (api::request::<api::GetUpgrade>(), json!({ "finished": true }), "the upgrade was already finished")
         }
         Noun::Shed(shed) if shed.off => {
-            ("/v1/shedding".to_owned(), json!({ "by_hand": "" }), "manual shedding was already off")
+            (api::request::<api::GetShedding>(), json!({ "by_hand": "" }), "manual shedding was already off")
         }
         _ => return None,
     })

@@ -1,13 +1,12 @@
 //! `onsale ctl notifications show`, `resend` and `dismiss`: lists and resolves messages that were not delivered.
 
 use clap::Args;
+use onsale_api::requests::SelectMessages;
 use onsale_api::responses::Applied;
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
 
-use crate::Output;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Args, Debug)]
 pub struct Messages {
@@ -24,7 +23,7 @@ pub struct Messages {
 }
 
 pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
-    let progress: Value = client.get(&format!("/v1/events/{event}/notifications"))?;
+    let progress = client.json(&api::GetDeliveryReport { event_id: event })?;
     let columns = "destination through waiting waiting_since failed last_trouble";
     let mut tables = vec![("destinations", columns)];
     if progress["undelivered"][0].is_object() {
@@ -35,18 +34,21 @@ pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
 }
 
 /// Resends or dismisses messages. `verb` is the route's last segment, and `outcome` is printed on success.
-pub fn resolve(
-    client: &Client,
-    verb: &str,
-    outcome: &str,
-    messages: Messages,
-    to: Option<String>,
-) -> anyhow::Result<Output> {
-    let (event, sequence) = (messages.event, messages.sequence);
-    let destination = percent_encode(&messages.destination);
-    let path = format!("/v1/events/{event}/notifications/{destination}/{verb}");
-    let body = json!({ "sequence": sequence, "all": messages.all, "to": to });
-    let applied: Applied = client.post(&path, &body)?;
+pub fn resend(client: &Client, messages: Messages, to: Option<String>) -> anyhow::Result<Output> {
+    let Messages { event, destination, sequence, all } = messages;
+    let body = SelectMessages { sequence, all, to };
+    let applied = client.send(&api::ResendMessages { event_id: event, destination, body })?;
+    describe(applied, event, sequence, "queued for delivery")
+}
+
+pub fn dismiss(client: &Client, messages: Messages) -> anyhow::Result<Output> {
+    let Messages { event, destination, sequence, all } = messages;
+    let body = SelectMessages { sequence, all, to: None };
+    let applied = client.send(&api::DismissMessages { event_id: event, destination, body })?;
+    describe(applied, event, sequence, "dismissed")
+}
+
+fn describe(applied: Applied, event: u64, sequence: Option<u32>, outcome: &str) -> anyhow::Result<Output> {
     crate::terminal::warn(&applied.warnings);
     let subject = sequence.map_or("failed messages".into(), |it| format!("message {it}"));
     Output::new(&applied, format!("event {event}: {subject} {outcome}"))

@@ -3,23 +3,18 @@
 use std::collections::BTreeMap;
 
 use onsale_api::responses::{self, AffectedEvent, MigrationReport};
-use serde_json::json;
 
 use crate::args::Upgrade;
 use crate::client::Client;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
     let report: responses::Upgrade = match &verb {
-        None => client.get("/v1/upgrade")?,
-        Some(Upgrade::Finish { dry_run: true, .. }) => client.get("/v1/upgrade/preview")?,
+        None => client.send(&api::GetUpgrade {})?,
+        Some(Upgrade::Finish { dry_run: true, .. }) => client.send(&api::PreviewUpgrade {})?,
         Some(Upgrade::Finish { without, .. }) => {
-            let mut path = "/v1/upgrade/finish".to_owned();
-            if !without.is_empty() {
-                path += "?without=";
-                path += &Vec::from_iter(without.iter().map(u64::to_string)).join(",");
-            }
-            client.post(&path, &json!({}))?
+            let without = (!without.is_empty()).then(|| Vec::from_iter(without.iter().map(u64::to_string)).join(","));
+            client.send(&api::FinishUpgrade { query: api::FinishQuery { without } })?
         }
     };
     let mut text = tables::upgrade(&report) + &changes(&report.events);
@@ -74,6 +69,8 @@ fn changes(events: &[AffectedEvent]) -> String {
 
 #[cfg(test)]
 mod tests {
+    use serde_json::json;
+
     use super::*;
 
     #[test]

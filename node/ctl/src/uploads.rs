@@ -9,7 +9,7 @@ use onsale_api::uploads::{UploadList, UploadQuery, UploadSettings, UploadedPictu
 use onsale_tickets::picture::Picture;
 
 use crate::client::Client;
-use crate::{Output, files, tables};
+use crate::{Output, api, files, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {
@@ -70,31 +70,30 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
             Output::new(&uploaded, uploaded.upload_id.clone())
         }
         Verb::List { organiser } => {
-            let query = serde_urlencoded::to_string(OrganiserQuery { organiser })?;
-            let list: UploadList = client.get(&format!("/v1/uploads?{query}"))?;
+            let list = client.send(&api::ListUploads { query: OrganiserQuery { organiser } })?;
             Output::new(&list, table(&list))
         }
         Verb::Download { id, file } => {
-            let content = client.get_bytes(&format!("/v1/uploads/{id}"))?;
+            let content = client.bytes(&api::DownloadUpload { upload_id: id })?;
             std::fs::write(&file, content).with_context(|| format!("cannot write {}", file.display()))?;
             Ok(Output::done(&format!("saved {}", file.display())))
         }
         Verb::Remove { id } => {
-            client.call("DELETE", &format!("/v1/uploads/{id}"), &())?;
+            client.execute(&api::DeleteUpload { upload_id: id })?;
             Ok(Output::done("upload deleted"))
         }
         Verb::Settings { organiser_mib, cluster_mib, keep_unused_hours, free_never_shown } => {
             let change = UploadSettings { organiser_mib, cluster_mib, keep_unused_hours, free_never_shown };
-            settings(client, &change)
+            settings(client, change)
         }
     }
 }
 
-fn settings(client: &Client, change: &UploadSettings) -> anyhow::Result<Output> {
-    let settings: UploadSettings = if *change == UploadSettings::default() {
-        client.get("/v1/upload-settings")?
+fn settings(client: &Client, change: UploadSettings) -> anyhow::Result<Output> {
+    let settings: UploadSettings = if change == UploadSettings::default() {
+        client.send(&api::GetUploadSettings {})?
     } else {
-        client.patch("/v1/upload-settings", change)?
+        client.send(&api::ChangeUploadSettings { body: change })?
     };
     let freed = if settings.free_never_shown == Some(true) {
         "all unused pictures"
@@ -112,7 +111,7 @@ fn settings(client: &Client, change: &UploadSettings) -> anyhow::Result<Output> 
 
 /// Reads a file that must be a picture.
 pub fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
-    let content = files::read_bytes(file, onsale_cluster::map::Uploads::FILE_BYTES_MAX)?;
+    let content = files::read_bytes(file, onsale_map::Uploads::FILE_BYTES_MAX)?;
     Picture::identify(&content).with_context(|| file.display().to_string())?;
     Ok(content)
 }
@@ -125,8 +124,7 @@ pub fn add(
 ) -> anyhow::Result<UploadedPicture> {
     let name = file.file_name().unwrap_or_default();
     let name = name.to_string_lossy().into_owned();
-    let query = serde_urlencoded::to_string(UploadQuery { organiser, name })?;
-    client.post_text(&format!("/v1/uploads?{query}"), content)
+    client.send(&api::AddUpload { query: UploadQuery { organiser, name }, file: content.into() })
 }
 
 fn table(list: &UploadList) -> String {

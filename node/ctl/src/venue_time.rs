@@ -3,10 +3,10 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use onsale_api::listing::Listing;
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
 
+use crate::api;
 use crate::client::Client;
 
 const READ_TIMEOUT: Duration = Duration::from_secs(2);
@@ -24,7 +24,7 @@ pub(crate) fn use_event(client: &Client, event: u64) {
 pub fn show(text: &str) -> String {
     let read = || {
         let (client, event) = EVENT.get()?;
-        client.get::<Listing>(&format!("/v1/events/{event}/listing")).ok()
+        client.send(&api::GetListing { event_id: *event }).ok()
     };
     in_zone(text, ZONE.get_or_init(|| read().unwrap_or_default().zone))
 }

@@ -3,7 +3,6 @@
 use std::path::PathBuf;
 
 use clap::Args as ClapArgs;
-use onsale_audit::waiting_room::Evidence;
 use onsale_auth::trust::Trust;
 
 use crate::client::Client;
@@ -55,7 +54,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         (None, Some(event)) => waiting_room::evidence(&args.client()?, event)?,
         (None, None) => anyhow::bail!("specify an evidence file or --event"),
     };
-    let verdict = Evidence::verify(&bytes, args.signed_by.as_deref())?;
+    let verdict = onsale_audit::waiting_room::verify(&bytes, args.signed_by.as_deref())?;
     let text = if args.json {
         serde_json::to_string_pretty(&verdict)?
     } else {

@@ -9,12 +9,11 @@ use anyhow::{Context as _, bail};
 use onsale_api::requests::{
     Beacon, Ceiling, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
-use onsale_api::responses::{self, Applied, PassKeyList};
-use serde_json::json;
+use onsale_api::responses::{self, Applied};
 
 use crate::args::{Enable, Queue, SetQueue};
 use crate::client::Client;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
     match verb {
@@ -30,8 +29,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
         Queue::Fair { event, off } => {
             let is_same = get_queue(client, event)?.fair != off && !client.has_idempotency_key();
             let options = QueueOptions { fair: Some(!off), ..QueueOptions::default() };
-            Ok(put_setting(client, event, "options", &options)?
-                .unchanged_if(is_same, "the waiting room is already in this state"))
+            Ok(set_options(client, event, options)?.unchanged_if(is_same, "the waiting room is already in this state"))
         }
         Queue::HighDemand { event, off } => {
             let was_on = get_queue(client, event)?.high_demand;
@@ -39,8 +37,7 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             // With an idempotency key, this may be a retry whose first attempt made the change.
             let is_same = was_on == turns_on && !client.has_idempotency_key();
             let options = QueueOptions { high_demand: Some(turns_on), ..QueueOptions::default() };
-            Ok(put_setting(client, event, "options", &options)?
-                .unchanged_if(is_same, "the waiting room is already in this state"))
+            Ok(set_options(client, event, options)?.unchanged_if(is_same, "the waiting room is already in this state"))
         }
         Queue::Message { event, text, language } => {
             let mut translations = get_queue(client, event)?.message;
@@ -50,23 +47,27 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             }
             translations.insert(language.as_deref().unwrap_or("en").to_lowercase(), text);
             let options = QueueOptions { message: Some(translations), ..QueueOptions::default() };
-            put_setting(client, event, "options", &options)
+            set_options(client, event, options)
         }
         Queue::Move { event, lobby_at, opens_at } => {
             let times = describe_times(&lobby_at, &opens_at);
-            let mut moved = put_setting(client, event, "times", &MoveQueue { lobby_at, opens_at })?;
+            let mut moved = show_setting(
+                "times",
+                client.send(&api::RescheduleQueue { event_id: event, body: MoveQueue { lobby_at, opens_at } })?,
+            )?;
             moved.table += &times;
             Ok(moved)
         }
-        Queue::Beacon { event, beacon } => put_setting(client, event, "beacon", &Beacon { beacon }),
+        Queue::Beacon { event, beacon } => {
+            show_setting("beacon", client.send(&api::SetBeacon { event_id: event, body: Beacon { beacon } })?)
+        }
         Queue::Remove { event, visitor, partner, reason } => {
-            let path = format!("/v1/events/{event}/queue/removals");
             let removal = RemoveVisitor { visitor, partner_id: partner, reason };
-            let applied: Applied = client.post(&path, &removal)?;
+            let applied = client.send(&api::RemoveVisitor { event_id: event, body: removal })?;
             Output::new(&applied, tables::applied(&applied, "visitor removed"))
         }
         Queue::WaitingList { event } => {
-            let list: onsale_api::waitlist::WaitingList = client.get(&format!("/v1/events/{event}/waiting-list"))?;
+            let list = client.send(&api::GetWaitingList { event_id: event })?;
             Output::new(&list, tables::waiting_list(&list))
         }
         Queue::Evidence { event, file } => {
@@ -85,15 +86,15 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
                 (None, _) => "its tokens are no longer accepted",
             };
             let body = Trust { partner_id: partner, public_key, purpose };
-            client.call("PUT", &format!("/v1/events/{event}/queue/trust"), &body)?;
+            client.execute(&api::SetTrust { event_id: event, body })?;
             Ok(Output::done(&format!("partner {partner}: {effect}")))
         }
         Queue::Keys => {
-            let keys: PassKeyList = client.get("/v1/pass-keys")?;
+            let keys = client.send(&api::ListPassKeys {})?;
             Output::new(&keys, tables::pass_keys(&keys))
         }
         Queue::RotateKey => {
-            let keys: PassKeyList = client.post("/v1/pass-keys", &json!({}))?;
+            let keys = client.send(&api::RotatePassKey {})?;
             Output::new(&keys, tables::pass_keys(&keys))
         }
     }
@@ -101,11 +102,11 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
 
 /// Downloads the signed evidence of an event's shuffle, byte for byte.
 pub fn evidence(client: &Client, event: u64) -> anyhow::Result<Vec<u8>> {
-    client.get_bytes(&format!("/v1/events/{event}/queue/evidence"))
+    client.bytes(&api::GetQueueEvidence { event_id: event })
 }
 
 fn get_queue(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
-    client.get(&format!("/v1/events/{event}/queue"))
+    client.send(&api::GetQueue { event_id: event })
 }
 
 fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
@@ -123,7 +124,7 @@ fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
         fair: args.no_fairness.then_some(false),
         high_demand: args.high_demand,
     };
-    let applied: Applied = client.post(&format!("/v1/events/{}/queue", args.event), &body)?;
+    let applied = client.send(&api::EnableQueue { event_id: args.event, body })?;
     crate::terminal::warn(&applied.warnings);
     let text = tables::applied(&applied, "waiting room enabled") + &times;
     Output::new(&applied, text)
@@ -162,7 +163,7 @@ fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSett
     };
     let before = settings.clone();
     edit(&mut settings);
-    let applied: Applied = client.put(&format!("/v1/events/{event}/queue"), &settings)?;
+    let applied = client.send(&api::SetQueue { event_id: event, body: settings.clone() })?;
     crate::terminal::warn(&applied.warnings);
     // Repeating the current weights is no change either, so treat it like the empty list in `before`.
     let current_weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
@@ -174,8 +175,11 @@ fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSett
     Ok(output.unchanged_if(is_same, "the waiting room is already in this state"))
 }
 
-fn put_setting(client: &Client, event: u64, setting: &str, body: &impl serde::Serialize) -> anyhow::Result<Output> {
-    let applied: Applied = client.put(&format!("/v1/events/{event}/queue/{setting}"), body)?;
+fn set_options(client: &Client, event_id: u64, body: QueueOptions) -> anyhow::Result<Output> {
+    show_setting("options", client.send(&api::SetQueueOptions { event_id, body })?)
+}
+
+fn show_setting(setting: &str, applied: Applied) -> anyhow::Result<Output> {
     let outcome = format!("waiting room {setting} set");
     Output::new(&applied, tables::applied(&applied, &outcome))
 }

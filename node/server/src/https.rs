@@ -20,8 +20,8 @@ use std::net::TcpListener;
 use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow};
-use onsale_admin::Admin;
 use onsale_cluster::socket::listen;
+use onsale_platform::Subjects;
 use rustls::ServerConfig;
 use rustls::server::{ClientHello, ResolvesServerCert};
 use rustls::sign::CertifiedKey;
@@ -76,7 +76,7 @@ impl ResolvesServerCert for Hosts {
 /// Serves both ports if HTTPS is enabled. Returns the listener on which the console's server gets its requests.
 pub fn start(
     config: &Config,
-    admin: &Arc<Admin>,
+    admin: &Arc<Subjects>,
     shop: watch::Receiver<Option<onsale_shop::Server>>,
     stopping: watch::Receiver<bool>,
 ) -> anyhow::Result<Option<TcpListener>> {

@@ -8,15 +8,15 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
-use onsale_admin::Admin;
 use onsale_api::problem::Problem;
 use onsale_api::requests::Join;
 use onsale_auth::key;
 use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
-use onsale_proto::log::v1::PutKey;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutKey;
+use onsale_log::v1::map_change::Change;
+use onsale_platform::Subjects;
 use tokio::time::sleep;
 
 use crate::config::Config;
@@ -95,7 +95,7 @@ pub(crate) async fn found_or_join(config: &Config, forward: &HttpForwarder, clus
 /// Creates a new cluster's first operator key, with a sign-in link for the console. Only the founding node calls this.
 ///
 /// Output that is not a terminal ends up in a log, so the key then goes to a private file.
-pub(crate) async fn create_first_key(config: &Config, cluster: &Cluster, admin: &Admin, url: &str) {
+pub(crate) async fn create_first_key(config: &Config, cluster: &Cluster, admin: &Subjects, url: &str) {
     let (is_terminal, data_dir) = (std::io::stdout().is_terminal(), &config.node.data_dir);
     let new_key = match random() {
         Ok(random) => key::make(random),
@@ -127,7 +127,7 @@ pub(crate) async fn create_first_key(config: &Config, cluster: &Cluster, admin: 
     };
     if store_if_first(&new_key.key_id, operators, store).await {
         // A reader of the log could use the link before the operator does, unless only this machine can open it.
-        let link = (is_terminal || config.has_local_console()).then(|| admin.offer_link(new_key.key_id));
+        let link = (is_terminal || config.has_local_console()).then(|| admin.team.offer_link(new_key.key_id));
         if is_terminal {
             println!("onsale: operator key (shown once): {}", new_key.text);
         } else {

@@ -18,7 +18,6 @@ use onsale_cluster::machine::Machines;
 use onsale_cluster::{Cluster, SalesStop};
 use onsale_engine::clock::NodeClock;
 use onsale_engine::clock_sync;
-use onsale_engine::forward::HttpForwarder;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use onsale_engine::moves::{MoveStepClient, MoveStepServer};
 use onsale_engine::organisers::ActorServer;
@@ -29,8 +28,8 @@ use onsale_engine::shedding::Shedder;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
-use onsale_proto::cluster::v1::move_service_server::MoveServiceServer;
-use onsale_proto::cluster::v1::notice_service_server::NoticeServiceServer;
+use onsale_log::peer::v1::move_service_server::MoveServiceServer;
+use onsale_log::peer::v1::notice_service_server::NoticeServiceServer;
 use onsale_tls::{Listener, Tls};
 use prometheus::Registry;
 use tokio::sync::{mpsc, watch};
@@ -122,16 +121,14 @@ impl Engine {
             Sales::start(sales_config, Arc::clone(&clock) as _, SaleMetrics::new(registry)?, faults, components.seed)
                 .await
                 .context("cannot start the sale actors")?;
-        sales.serve_from(onsale_cluster::level::SERVED);
+        sales.serve_from(onsale_map::level::SERVED);
         sales.set_background_threads(Arc::clone(&components.lanes));
         if let Some(archive) = &archive {
             sales.set_archive(Arc::clone(archive));
         }
         grpc_config.providers.open()?;
-        sales.set_payment_providers(Arc::new(ProviderClient {
-            providers: grpc_config.providers.clone(),
-            forward: HttpForwarder::new(Arc::clone(&components.net)),
-        }));
+        let provider_client = Arc::new(ProviderClient::new(grpc_config.providers.clone(), Arc::clone(&components.net)));
+        sales.set_payment_providers(provider_client);
         // The router finds each event's leader, and holds the master key that encrypts personal data.
         let router = Arc::new(ClusterRouter::new(Arc::clone(&sales)).with_master_key(master));
         grpc_config.providers.follow(&router);

@@ -10,9 +10,8 @@ use std::time::Duration;
 use anyhow::{Context as _, anyhow, bail};
 use onsale_actors::Sales;
 use onsale_actors::feed::FeedItem;
+use onsale_admin::Parts;
 use onsale_admin::logging::Logs;
-use onsale_admin::notifications::Dispatcher;
-use onsale_admin::{Admin, Migration, Parts};
 use onsale_auth::breaker::Breakers;
 use onsale_auth::issuer::Issuers;
 use onsale_auth::risk::RiskScorer;
@@ -21,14 +20,16 @@ use onsale_backup::Store;
 use onsale_backup::service::BackupService;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::{Components, Net};
-use onsale_cluster::map::KeptDefault;
+use onsale_delivery::dispatcher::Dispatcher;
 use onsale_engine::forward::HttpForwarder;
-use onsale_engine::monitoring;
 use onsale_engine::shedding::{self, ShedMetrics};
 use onsale_engine::trace::Tracer;
-use onsale_engine::{feature_flag_watch, forecast, hold_outcomes};
+use onsale_engine::{feature_flag_watch, forecast, hold_outcomes, monitoring};
 use onsale_http::Http;
 use onsale_index::{Index, IndexMetrics, SaleActors, SledOpener};
+use onsale_map::KeptDefault;
+use onsale_platform::Subjects;
+use onsale_platform::migration::Migration;
 use onsale_tls::Tls;
 use onsale_tls::directory::TlsSettings;
 use prometheus::Registry;
@@ -38,11 +39,10 @@ use tokio::time::timeout;
 
 use self::settings::{admin_settings, engine_settings, founders, problem_settings};
 use crate::config::{Config, TlsConfig};
-use crate::founding;
-use crate::joining;
 use crate::services::Engine;
 use crate::shop::embedded;
 use crate::shutdown::{self, Signals};
+use crate::{founding, joining};
 
 /// Partners' streams may take this long to end after leadership has moved.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(2);
@@ -243,7 +243,7 @@ impl Running {
         start_monitoring(&config, &components, source, &is_stopping, &registry)?;
 
         // Start the admin service, its tasks for data retention and schedules, and the HTTP API.
-        let admin = Arc::new(Admin::new(Parts {
+        let admin = Arc::new(Subjects::new(Parts {
             dispatcher: Arc::clone(&dispatcher),
             cluster: cluster.clone(),
             router,
@@ -254,30 +254,31 @@ impl Running {
             authenticator,
             index,
             forecasts,
+            forward: HttpForwarder::new(forwarding_net(&components, tls.as_ref())),
             components: components.clone(),
             settings: admin_settings(&config, providers, apple_expires_s),
             leaving: is_stopping,
             logs,
             tracer: tracer.clone(),
         }));
-        admin.start_customers();
-        admin.manage_backup(&shipping);
-        tokio::spawn(Arc::clone(&admin).run_audit_checkpoints(Arc::clone(&shipping)));
-        tokio::spawn(Arc::clone(&admin).report_on_sales());
-        tokio::spawn(Arc::clone(&admin).run_pending_audit_records());
-        tokio::spawn(Arc::clone(&admin).run_retention());
-        tokio::spawn(Arc::clone(&admin).run_redone_exchanges());
-        admin.start_migration(migration);
+        admin.customers.start_customers();
+        admin.platform.manage_backup(&shipping);
+        tokio::spawn(Arc::clone(&admin.platform).run_audit_checkpoints(Arc::clone(&shipping)));
+        tokio::spawn(Arc::clone(&admin.platform).report_on_sales());
+        tokio::spawn(Arc::clone(&admin.node).run_pending_audit_records());
+        tokio::spawn(Arc::clone(&admin.customers).run_retention());
+        tokio::spawn(Arc::clone(&admin.box_office).run_redone_exchanges());
+        admin.platform.start_migration(migration);
         // A recovery's report needs the delay of refunds.
-        admin.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
-        admin.start_recoveries();
-        Arc::clone(&admin).watch_master_key(&registry)?;
-        tokio::spawn(Arc::clone(&admin).run_offer_sync());
-        tokio::spawn(Arc::clone(&admin).run_series());
-        tokio::spawn(Arc::clone(&admin).run_publication());
-        tokio::spawn(Arc::clone(&admin).run_late_renewals());
-        tokio::spawn(Arc::clone(&admin).run_owner_emails());
-        admin.start_mailings();
+        admin.money.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
+        admin.platform.start_recoveries();
+        Arc::clone(&admin.platform).watch_master_key(&registry)?;
+        tokio::spawn(Arc::clone(&admin.events).run_offer_sync());
+        tokio::spawn(Arc::clone(&admin.events).run_series());
+        tokio::spawn(Arc::clone(&admin.events).run_publication());
+        tokio::spawn(Arc::clone(&admin.box_office).run_late_renewals());
+        tokio::spawn(Arc::clone(&admin.node).run_owner_emails());
+        admin.messages.start_mailings();
         let (running_shop, shop) = watch::channel(None);
         let http = Http::start(
             crate::https::start(&config, &admin, shop.clone(), stopping.subscribe())?,
@@ -290,10 +291,9 @@ impl Running {
                 tls: tls.clone(),
             },
             Arc::clone(&admin),
-            forwarding_net(&components, tls.as_ref()),
             registry.clone(),
         )?;
-        admin.watch_problems(problem_settings(&config, &registry)?);
+        admin.platform.watch_problems(problem_settings(&config, &registry)?);
         print_addresses(&config);
 
         // Start the storefront. Joining a cluster continues in the background.
@@ -310,9 +310,8 @@ impl Running {
         embedded::start(&config.shop, host)?;
         watch_on_sales(&config, &admin)?;
         warn_without_email(&config.notifications);
-        let net = forwarding_net(&components, tls.as_ref());
         Ok(Running {
-            bootstrap: tokio::spawn(bootstrap_node(config, net, cluster.clone(), admin)),
+            bootstrap: tokio::spawn(bootstrap_node(config, cluster.clone(), admin)),
             cluster,
             http,
             dispatcher,
@@ -334,7 +333,7 @@ fn restrict_copies() -> Arc<OnceLock<Cluster>> {
     started
 }
 
-fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
+fn watch_on_sales(config: &Config, admin: &Arc<Subjects>) -> anyhow::Result<()> {
     let shop = &config.shop;
     let rehearsed = serde_json::to_string(&(
         (&shop.public_url, &shop.trusted_proxies, &shop.secrets),
@@ -342,7 +341,7 @@ fn watch_on_sales(config: &Config, admin: &Arc<Admin>) -> anyhow::Result<()> {
         config.http.metrics_need_key,
     ))?;
     let language = std::env::var("ONSALE_PROBLEM_LANGUAGE").unwrap_or_default();
-    admin.watch_on_sales(rehearsed, !shop.public_url.is_empty(), language);
+    admin.platform.watch_on_sales(rehearsed, !shop.public_url.is_empty(), language);
     Ok(())
 }
 
@@ -517,14 +516,14 @@ fn start_index(
 }
 
 /// Joins a cluster or, on the node that creates one, generates the first operator key.
-async fn bootstrap_node(config: Config, net: Arc<dyn Net>, cluster: Cluster, admin: Arc<Admin>) -> anyhow::Result<()> {
-    let forward = HttpForwarder::new(net);
+async fn bootstrap_node(config: Config, cluster: Cluster, admin: Arc<Subjects>) -> anyhow::Result<()> {
+    let forward = &admin.node.parts.forward;
     if !config.cluster.join.is_empty() {
-        joining::join(&config, config.cluster.join_address(), &forward, &cluster).await?;
+        joining::join(&config, config.cluster.join_address(), forward, &cluster).await?;
         return require_safe_settings(&config, &cluster).await;
     }
     if config.cluster.founders.len() > 1 {
-        joining::found_or_join(&config, &forward, &cluster).await?;
+        joining::found_or_join(&config, forward, &cluster).await?;
     }
     require_safe_settings(&config, &cluster).await?;
     let founders = founders(&config);

@@ -12,7 +12,7 @@ use std::time::Duration;
 
 use mock::{MockCaptcha, SECRET};
 use onsale_auth::challenge::ProofOfWork;
-use onsale_domain::ids::VisitorId;
+use onsale_core::ids::VisitorId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::session_result::Result as Outcome;

@@ -1,4 +1,4 @@
-//! A node with TLS: invitations for new nodes, invalid client certificates, and payment webhooks.
+//! A node with TLS: invitations for new nodes, calls between nodes, invalid client certificates, and payment webhooks.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -183,9 +183,16 @@ fn sandbox_webhook_arrives_over_tls() {
 }
 
 #[test]
-fn removed_node_cannot_join_again_with_its_certificate() {
+fn joined_node_serves_the_audit_log_and_cannot_join_again_once_removed() {
     let mut node = TlsNode::start(Config::default());
     let index = node.local.join_one().unwrap();
+    // Only a group's leader answers for its audit logs, so at least one of the nodes must call the other.
+    for member in node.local.nodes() {
+        let audit = format!("ctl --url https://{} --key {} audit", member.http_address, node.local.operator_key());
+        until("the audit log is searched", || node.run(&format!("{audit} search")).ok());
+        node.run(&format!("{audit} checkpoint checkpoint-{}", member.id)).unwrap();
+    }
+
     let remove = format!("ctl --key {} nodes remove 2", node.local.operator_key());
     until("the node has joined and is removed", || node.run(&remove).ok());
     node.local.kill(index);

@@ -113,7 +113,7 @@ impl Shop {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let mut methods = onsale_proto::ALL_PARTNER_METHODS.into_iter();
+        let mut methods = onsale_proto::PARTNER_METHODS.into_iter();
         let path = methods.find(|method| method.label == label).unwrap().path;
         let service = InterceptedService::new(self.channel.clone(), self.key.clone());
         self.runtime.block_on(async {

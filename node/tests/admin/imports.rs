@@ -169,7 +169,7 @@ fn cluster_ends_the_import_of_a_node_that_died() {
         local.kill(leader);
     });
     // An undecided import is aborted only after this delay. Sleep through it, or the next `until` could time out.
-    std::thread::sleep(std::time::Duration::from_millis(onsale_domain::import::ABORT_AFTER_MS));
+    std::thread::sleep(std::time::Duration::from_millis(onsale_domain::administration::import::ABORT_AFTER_MS));
     let (_, sold) = until("no seat is held", || held_and_sold(&local).filter(|(held, _)| *held == 0));
     assert!([0, GUESTS].contains(&sold), "{sold}");
     until("the import is repeated", || (import(&local).send_to(survivor).status == 200).then_some(()));

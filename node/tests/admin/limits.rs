@@ -26,7 +26,7 @@ fn checkout(node: &TestNode, hold: pb::PlaceHoldRequest, mail: &str, check: pb::
         idempotency_key: id(),
         hold_id: node.hold(hold).hold_id,
         order_id: id(),
-        provider: onsale_domain::Payment::BANK_TRANSFER.into(),
+        provider: onsale_core::orders::Payment::BANK_TRANSFER.into(),
         contact: Some(contact.into()),
         ..Default::default()
     }

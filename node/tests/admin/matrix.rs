@@ -11,7 +11,7 @@ mod keys;
 mod openapi;
 mod organisers;
 mod ownership;
-mod routes;
+pub(super) mod routes;
 mod rpcs;
 
 use std::time::{Duration, Instant};

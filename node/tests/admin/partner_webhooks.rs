@@ -89,7 +89,7 @@ struct Partner<'a>(&'a TestNode, &'a str);
 
 impl Partner<'_> {
     fn call<R: onsale_proto::Rpc>(&self, request: R) -> Result<R::Response, Status> {
-        let label = onsale_proto::ALL_PARTNER_METHODS[R::METHOD].label;
+        let label = onsale_proto::PARTNER_METHODS[R::METHOD].label;
         self.0.rpc(Some(&format!("Bearer {}", self.1)), label, request)
     }
 

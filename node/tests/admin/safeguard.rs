@@ -6,7 +6,6 @@ use std::sync::LazyLock;
 
 use onsale_audit::verify::verify;
 use onsale_auth::role::Right;
-use onsale_http::policies;
 use onsale_mocks::smtp::{PASSWORD, Smtp};
 use serde_json::{Value, json};
 
@@ -85,7 +84,7 @@ fn no_route_lets_temporary_staff_change_a_destination() {
     ];
     let bodies = Vec::from_iter(bodies.iter().map(Value::to_string).chain([policy(OTHER)]));
     let mut refused = BTreeSet::new();
-    for (method, route, access) in policies() {
+    for (method, route, access) in super::matrix::routes::policies() {
         let path = route.replace("/v1/events/{event_id}", &event).replace("{account}", "main");
         let method = ["POST", "PUT", "PATCH", "DELETE"].into_iter().find(|it| method == *it);
         if let Some(method) = method

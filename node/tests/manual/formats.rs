@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::process::Command;
 
 use onsale_api::timestamp;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
 use toml::{Table, Value};
 
 use super::page;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use onsale_domain::PriceList;
+use onsale_core::orders::PriceList;
+use onsale_core::price::List;
 use onsale_domain::command::Command;
-use onsale_domain::price::List;
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;

@@ -15,20 +15,20 @@ use onsale_auth::{Authenticator, key};
 use onsale_cluster::components::{InboundConnection, WallClock as _};
 use onsale_cluster::production::{SystemWallClock, production};
 use onsale_cluster::{Cluster, Config, Founder};
-use onsale_domain::ids::SaleId;
-use onsale_domain::rules::SaleRules;
+use onsale_core::ids::SaleId;
+use onsale_core::rules::SaleRules;
 use onsale_engine::gateway::{self, Forwarding, Gateway, GatewayMetrics};
 use onsale_engine::routing::ClusterRouter;
 use onsale_engine::trace::{self, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_proto::channel::v1::*;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
 use tokio::sync::watch;
 use tokio_stream::wrappers::TcpListenerStream;
 use tonic::transport::{Channel, Endpoint};
@@ -87,7 +87,7 @@ impl Node {
         let waits = Arc::new(WaitTimes::new(&registry).unwrap());
         let reads = onsale_grpc::for_peers(router.clone(), Arc::clone(&waits));
         let services = reads.add_service(forwarding);
-        sales.set_cluster_level(onsale_cluster::level::HIGHEST);
+        sales.set_cluster_level(onsale_map::level::HIGHEST);
         let machines = Arc::new(SaleMachines(sales.clone()));
         let cluster = Cluster::start(config, components, machines, services, &registry).await.unwrap();
         router.set_cluster(cluster.clone());
@@ -213,7 +213,7 @@ impl TestCluster {
             let knows = |node: &Node| {
                 let map = node.cluster.map();
                 let sale = map.sales.get(&EVENT);
-                map.keys.len() == 1 && sale.is_some_and(|it| it.state == onsale_cluster::map::SaleState::Opened)
+                map.keys.len() == 1 && sale.is_some_and(|it| it.state == onsale_map::SaleState::Opened)
             };
             self.nodes.iter().all(knows).then_some(())
         })
@@ -380,7 +380,7 @@ async fn calls_succeed_during_leader_transfers() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
     use onsale_actors::relay::SaleClient as _;
-    use onsale_domain::season::StepReply;
+    use onsale_domain::packages::seasons::StepReply;
     use onsale_engine::season::{OtherEvents, SaleAccess};
 
     let cluster = TestCluster::open(2, 1).await;
@@ -393,7 +393,7 @@ async fn an_event_of_a_season_is_gone_only_if_the_root_group_says_so() {
         ..log::ReserveSale::default()
     };
     first.change_map(Change::ReserveSale(reserve)).await;
-    let command = onsale_domain::command::Service::FinishSeason { order: onsale_domain::ids::OrderId(1), round: 0 };
+    let command = onsale_domain::command::Service::FinishSeason { order: onsale_core::ids::OrderId(1), round: 0 };
     for node in &cluster.nodes {
         let access = Arc::new(SaleAccess { gateway: node.gateway.clone(), cluster: node.cluster.clone() });
         let events = OtherEvents::through(&access);

@@ -118,7 +118,7 @@ async fn json_and_protobuf_sell_and_are_metered() {
 async fn every_unary_method_checks_the_key_before_the_body_and_then_its_fields() {
     let node = TestNode::open(1, 1).await;
     let mut client = Client::open(&node).await;
-    for method in onsale_proto::ALL_PARTNER_METHODS {
+    for method in onsale_proto::PARTNER_METHODS {
         let reply = client.post(method.path, "", br#"{"misspelt":1}"#).await;
         if method.is_stream {
             assert_eq!(reply.json(501)["code"], "unimplemented");

@@ -19,19 +19,19 @@ use onsale_auth::pass::{PassKey, PassKeys, Trust};
 use onsale_auth::{Authenticator, KeyRecord, Keys, PartnerRecord, key};
 use onsale_cluster::components::{InboundConnection, WallClock};
 use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposalOutcome, ProposeReply};
-use onsale_cluster::level::{self, Level};
 use onsale_cluster::machine::{Committed, Machine, Machines};
-use onsale_cluster::types::{GroupId, NodeId, Term};
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::command::Command;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_engine::gateway::{self, Directory, Gateway, GatewayMetrics, PeerChannel, Route};
 use onsale_engine::privacy::{MasterKeyFile, PrivacyConfig};
 use onsale_engine::routing::{EventEntry, LeaderLocation, Router};
 use onsale_engine::trace::{self, Sink, TraceMetrics, TracePart, Tracer};
 use onsale_engine::wait_times::WaitTimes;
 use onsale_grpc::{Partners, RpcMetrics};
+use onsale_map::level::Level;
+use onsale_map::{GroupId, NodeId, Term, level};
 use onsale_proto::channel::v1 as pb;
 use prost::Message as _;
 use tokio::sync::{mpsc, watch};
@@ -321,8 +321,7 @@ impl TestNode {
         });
         let machine = SaleMachines(sales.clone()).machine(1, group.clone());
         // A snapshot sets the level without an entry, so the log has only what the test proposes.
-        let empty =
-            onsale_proto::log::v1::GroupSnapshot { log_level: level::to_proto(level::HIGHEST), ..Default::default() };
+        let empty = onsale_log::v1::GroupSnapshot { log_level: level::to_proto(level::HIGHEST), ..Default::default() };
         machine.restore(empty.encode_to_vec().into()).await.unwrap();
         machine.lead(Some(1)).await;
         tokio::spawn(run_log(group.clone(), machine.clone(), queue, enabled));
@@ -541,7 +540,7 @@ pub async fn apply(gateway: &Gateway, event: u64, key: [u8; 16], command: Comman
         // Partner 0 and channel 0 stand for the organiser.
         partner: PartnerId(0),
         channel: ChannelId(0),
-        key: onsale_domain::ids::IdempotencyKey(u128::from_be_bytes(key)),
+        key: onsale_core::ids::IdempotencyKey(u128::from_be_bytes(key)),
         hash: 0,
         command,
     };

@@ -27,7 +27,7 @@ fn hold(node: &TestNode) -> api::PlaceHoldRequest {
 
 fn call<R: Rpc>(request: R) -> api::MultiplexCall {
     api::MultiplexCall {
-        path: onsale_proto::ALL_PARTNER_METHODS[R::METHOD].path.into(),
+        path: onsale_proto::PARTNER_METHODS[R::METHOD].path.into(),
         request: request.encode_to_vec().into(),
         ..Default::default()
     }

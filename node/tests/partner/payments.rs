@@ -5,10 +5,11 @@
 
 use bytes::Bytes;
 use onsale_api::privacy::{Criterion, Field};
-use onsale_domain::command::{Command, PaymentReference};
-use onsale_domain::ids::OrderId;
-use onsale_domain::price::ShortString;
-use onsale_domain::{ChargeName, Money};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, Money};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::Command;
 use onsale_engine::privacy_search::Search;
 use onsale_engine::providers::{PaymentConfig, ProviderConfig, Providers};
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;

@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
-use onsale_domain::PriceList;
+use onsale_core::orders::PriceList;
+use onsale_core::price::{Audience, Fee, FeePer, Kind, Limits, List, Rule, Terms};
 use onsale_domain::command::Command;
-use onsale_domain::price::{Audience, Fee, FeePer, Kind, Limits, List, Rule, Terms};
 use onsale_proto::channel::v1::prices_service_client::PricesServiceClient;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::session_call::Call;

@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use onsale_actors::codec::answer::{Answer, decode};
-use onsale_domain::rejection::Rejection;
+use onsale_core::rejection::Rejection;
 use onsale_grpc::Config;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
 use onsale_proto::channel::v1::session_call::Call;

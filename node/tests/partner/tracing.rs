@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeSet, HashMap, HashSet};
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::trace::{TracePart, context};
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::session_service_client::SessionServiceClient;

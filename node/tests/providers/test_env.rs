@@ -8,11 +8,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 use std::time::{Duration, Instant};
 
 use onsale_actors::payment_worker::{self, Providers as _};
-use onsale_domain::Money;
-use onsale_domain::command::{Command, PaymentReference, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::sale::PaymentTask;
-use onsale_engine::forward::HttpForwarder;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::orders::PaymentTask;
 use onsale_engine::providers::{PageOptions, PaymentConfig, Provider, ProviderClient, ProviderConfig, Providers};
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
@@ -204,7 +204,7 @@ impl TestEnv {
 fn new_client(config: &ProviderConfig) -> ProviderClient {
     let providers = Providers::from(&PaymentConfig { providers: vec![config.clone()], ..PaymentConfig::default() });
     providers.open().unwrap();
-    ProviderClient { providers, forward: HttpForwarder::new(Arc::new(Tcp)) }
+    ProviderClient::new(providers, Arc::new(Tcp))
 }
 
 fn simplify(commands: Vec<Command<'static>>) -> Vec<Record> {

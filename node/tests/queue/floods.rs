@@ -4,7 +4,7 @@
 use std::time::{Duration, Instant};
 
 use onsale_auth::challenge::ProofOfWork;
-use onsale_domain::ids::VisitorId;
+use onsale_core::ids::VisitorId;
 use onsale_proto::channel::v1::session_result::Result as Outcome;
 use onsale_proto::channel::v1::{JoinRequest, SessionCall, SessionRequest, session_call};
 use onsale_tools::load::call::Id;

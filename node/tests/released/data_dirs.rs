@@ -11,7 +11,7 @@ use std::path::Path;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use onsale_audit::waiting_room::{Evidence, unhex};
+use onsale_audit::waiting_room::unhex;
 use onsale_proto::channel::v1::{GetOrderDetailsRequest, VisitorPhase};
 use onsale_tools::load::call::Id;
 use onsale_tools::load::{Call, Line, Run};
@@ -576,7 +576,7 @@ async fn check_admission(local: &LocalCluster, event: u64, recording: &Value, sh
     let bought = other.buy(event, (visitor, &pass), Line::best(1)).await;
     bought.expect("the partner's key is still trusted");
     let evidence = local.api().evidence(event).unwrap();
-    let verdict = Evidence::verify(&evidence, None).expect("the evidence verifies");
+    let verdict = onsale_audit::waiting_room::verify(&evidence, None).expect("the evidence verifies");
     assert_eq!((verdict.lobby as usize, verdict.removed), (ids.len(), 1));
 }
 

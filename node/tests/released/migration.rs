@@ -15,7 +15,7 @@ use std::sync::mpsc::{self, Receiver};
 use std::time::Instant;
 
 use onsale_backup::in_place::{MIGRATION_COPY, MIGRATION_RECORD};
-use onsale_cluster::level;
+use onsale_map::level;
 use onsale_server::config::Config;
 use serde_json::{Value, json};
 use tempfile::TempDir;

@@ -112,8 +112,8 @@ macro_rules! services {
                 let level: u32 = 0;
                 $($($($(
                     let level = match self {
-                        Service::$kind { $added, .. } if !$crate::stored::is_default($added) => {
-                            level.max($crate::features::Feature::$feature.level())
+                        Service::$kind { $added, .. } if !onsale_core::stored::is_default($added) => {
+                            level.max(onsale_core::features::Feature::$feature.level())
                         }
                         _ => level,
                     };
@@ -126,8 +126,9 @@ macro_rules! services {
 
 #[cfg(test)]
 mod tests {
-    use crate::features::Feature;
-    use crate::stored::Stored as _;
+    use onsale_core::features::Feature;
+    use onsale_core::stored;
+    use onsale_core::stored::Stored as _;
 
     services! {
         1 Sweep;

@@ -93,3 +93,13 @@ impl CommandKind {
         matches!(self.about().seats, SeatEffect::Takes) && !has_pass
     }
 }
+
+impl CommandKind {
+    /// Returns whether an organiser accepts the command. Numbers 181 to 219 belong to the protocol and to organisers.
+    pub(crate) fn is_for_organisers(self) -> bool {
+        use CommandKind::*;
+        matches!(self as u8, 181..=219)
+            || self.erases()
+            || matches!(self, ExpireHolds | SkipGap | NoteReading | CheckMailing | SuppressAddresses | HonourGiftCard)
+    }
+}

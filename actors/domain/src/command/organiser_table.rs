@@ -6,13 +6,13 @@ macro_rules! with_organiser_commands {
         |$sale, $request, $partner, $changes|
         $($rows)*
         199 ChangeSeries "change_series" Operator Neither Repeated Other 4 =>
-            { change: Box<crate::organiser::series::SeriesChange> }
+            { change: Box<crate::administration::series::SeriesChange> }
             seasons: Ok(()), apply: $sale.change_series(change);
         201 LeaveSeries "leave_series" Operator Neither Repeated Other 4 =>
             { date: SaleId }
             seasons: Ok(()), apply: $sale.leave_series(*date);
         188 FileInvoices "file_invoices" Leader Neither Repeated Other 4 =>
-            { filing: Box<crate::organiser::invoices::Filing> }
+            { filing: Box<crate::money::invoicing::archive::Filing> }
             seasons: Ok(()), apply: $sale.file_invoices(filing);
         189 ExpireInvoices "expire_invoices" Leader Neither Repeated Other 4 =>
             { before_day: u32 }
@@ -22,25 +22,25 @@ macro_rules! with_organiser_commands {
             seasons: Ok(()), apply: $sale.set_zero_rate_reason(reason);
         190 AppendToTill "append_to_till" Operator Neither Repeated Other 4 =>
             { change: Box<Session> }
-            seasons: Ok(()), apply: $sale.append_to_till(change);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.append_to_till(change);
         191 PutHall "put_hall" Operator Neither Repeated Other 4 =>
             { hall: Box<Hall> }
-            seasons: Ok(()), apply: $sale.put_hall(hall);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.put_hall(hall);
         192 RemoveHall "remove_hall" Operator Neither Repeated Other 4 =>
             { id: String }
-            seasons: Ok(()), apply: $sale.remove_hall(id);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.remove_hall(id);
         193 AdoptRecords "adopt_records" Leader Neither Repeated Other 4 =>
             { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
-            seasons: Ok(()), apply: $sale.adopt_records(sessions, halls, *is_last);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.adopt_records(sessions, halls, *is_last);
         194 UpdateCustomers "update_customers" Leader Neither Repeated Other 4 =>
-            { update: Box<crate::organiser::customers::Update> }
+            { update: Box<crate::customers::Update> }
             seasons: Ok(()), apply: $sale.update_customers(update);
         195 EraseCustomers "erase_customers" Leader Neither Repeated Other 4 =>
-            { update: Box<crate::organiser::customers::Update> }
+            { update: Box<crate::customers::Update> }
             seasons: Ok(()), apply: $sale.erase_customers(update);
         196 MergeCustomers "merge_customers" Operator Neither Remembered Other 4 =>
             { customer: u64, duplicate: u64 }
-            seasons: Ok(()), apply: $sale.merge_customers(*customer, *duplicate);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.merge_customers(*customer, *duplicate);
         197 SeparateCustomer "separate_customer" Operator Neither Remembered Other 4 =>
             { customer: u64 }
             seasons: Ok(()), apply: $sale.separate_customer(*customer);
@@ -54,25 +54,25 @@ macro_rules! with_organiser_commands {
             { is_test: bool, number: u32, is_honoured: bool }
             seasons: Ok(()), apply: $sale.honour_gift_card(*is_test, *number, *is_honoured);
         206 CreateMailing "create_mailing" Operator Neither Repeated Other 4 =>
-            { content: Box<crate::organiser::mailings::Content> }
+            { content: Box<crate::customers::mailings::Content> }
             seasons: Ok(()), apply: $sale.create_mailing(content);
         207 CancelMailing "cancel_mailing" Operator Neither Repeated Other 4 =>
             { id: u128 }
-            seasons: Ok(()), apply: $sale.cancel_mailing(*id);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.mailings.cancel_mailing(*id);
         208 ResumeMailing "resume_mailing" Operator Neither Repeated Other 4 =>
             { id: u128 }
-            seasons: Ok(()), apply: $sale.resume_mailing(*id);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.mailings.resume_mailing(*id);
         209 RecordMailing "record_mailing" Leader Neither Repeated Other 4 =>
-            { progress: Box<crate::organiser::mailings::Progress> }
+            { progress: Box<crate::customers::mailings::Progress> }
             seasons: Ok(()), apply: $sale.record_mailing(progress);
         232 CheckMailing "check_mailing" Leader Neither Repeated Other 4 =>
-            { id: u128, events: crate::organiser::mailings::Events }
-            seasons: Ok(()), apply: $sale.check_mailing(*id, events);
+            { id: u128, events: crate::customers::mailings::Events }
+            seasons: Ok(()), apply: $sale.organiser_mut()?.mailings.check_mailing(*id, events);
         210 ListOfferEvents "list_offer_events" Leader Neither Repeated Other 4 =>
-            { map_version: u64, events: crate::organiser::offers::Events }
+            { map_version: u64, events: crate::promotions::shared_codes::offers::Events }
             seasons: Ok(()), apply: $sale.list_offer_events(*map_version, events);
         211 ShareOffer "share_offer" Operator Neither Remembered Other 4 =>
-            { offer: Option<Serial>, terms: crate::shared_codes::Terms }
+            { offer: Option<Serial>, terms: onsale_core::promo_codes::shared::Terms }
             seasons: Ok(()), apply: $sale.share_offer(*offer, terms);
         212 ChangeOfferCodes "change_offer_codes" Operator Neither Remembered Other 4 =>
             { offer: Serial, add: Arc<Codes>, remove: Option<Vec<String>> }
@@ -81,10 +81,10 @@ macro_rules! with_organiser_commands {
             { offer: Serial }
             seasons: Ok(()), apply: $sale.end_offer(*offer);
         214 WriteBookings "write_bookings" Operator Neither Repeated Other 4 =>
-            { version: u64, bookings: Vec<Arc<crate::organiser::bank::Booking>>, texts: crate::organiser::bank::Texts }
+            { version: u64, bookings: Vec<Arc<crate::reconciliation::bank::Booking>>, texts: crate::reconciliation::bank::Texts }
             seasons: Ok(()), apply: $sale.write_bookings(*version, bookings, texts);
         215 ConfirmConsent "confirm_consent" Leader Neither Repeated Other 4 =>
-            { key: u128, source: Box<crate::organiser::customers::consents::Source>, envelope: Arc<Envelope> }
+            { key: u128, source: Box<crate::customers::consents::Source>, envelope: Arc<Envelope> }
             seasons: Ok(()), apply: $sale.confirm_consent(*key, **source, envelope);
         216 WithdrawConsents "withdraw_consents" Operator Neither Repeated Other 4 =>
             { keys: Vec<u128>, by_staff: bool }
@@ -96,13 +96,13 @@ macro_rules! with_organiser_commands {
             { keys: Vec<u128> }
             seasons: Ok(()), apply: $sale.erase_consents(keys);
         217 ChangeTags "change_tags" Operator Neither Remembered Other 4 =>
-            { change: Box<crate::organiser::customers::tags::TagChange> }
+            { change: Box<crate::customers::tags::TagChange> }
             seasons: Ok(()), apply: $sale.change_tags(change);
         218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
             { layout: String, mapping: String }
             seasons: Ok(()), apply: $sale.save_mapping(layout, mapping);
         219 CountVisits "count_visits" Leader Neither Repeated Other 4 =>
-            { shop: PartnerId, report: u128, events: Vec<(SaleId, crate::organiser::visits::Visits)> }
+            { shop: PartnerId, report: u128, events: Vec<(SaleId, crate::customers::visits::Visits)> }
             seasons: Ok(()), apply: $sale.count_visits(*shop, *report, events);
     } };
 }

@@ -3,13 +3,15 @@
 
 mod envelopes;
 
-use super::{Payer, Request, Service};
-use crate::after_sale::TEXT_MAX;
-use crate::change::Change;
-use crate::features::Feature;
-use crate::outcome::{Done, SeatRuns};
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::features::Feature;
+use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::rejection::Rejection;
+
+use super::{Request, Service};
+use crate::exchanges::make_deal::Payer;
 use crate::sale::Sale;
+use crate::sale::after_sale::TEXT_MAX;
 
 impl Sale {
     #[cold]
@@ -48,21 +50,21 @@ impl From<Service> for super::Command<'static> {
 }
 
 /// The seats that a command has released or sold, or its rejection.
-pub(super) type SeatsResult = Result<SeatRuns, Rejection>;
+pub(crate) type SeatsResult = Result<SeatRuns, Rejection>;
 
 /// Returns the success of a command that affects no seats.
-pub(super) fn no_seats() -> SeatsResult {
+pub(crate) fn no_seats() -> SeatsResult {
     Ok(SeatRuns::default())
 }
 
 /// Rejects a length above the limit of what a sale stores.
-pub(super) fn check_len(len: usize, max: usize) -> Result<(), Rejection> {
+pub(crate) fn check_len(len: usize, max: usize) -> Result<(), Rejection> {
     if len > max {
         return Err(Rejection::TooMuchToKeep { max: max as u32 });
     }
     Ok(())
 }
 
-pub(super) fn check_texts<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(), Rejection> {
+pub(crate) fn check_texts<'a>(texts: impl IntoIterator<Item = &'a String>) -> Result<(), Rejection> {
     texts.into_iter().try_for_each(|text| check_len(text.len(), TEXT_MAX))
 }

@@ -7,7 +7,7 @@
 //!
 //! - the fields of its `Service` variant, in their stored order. A place is a ticket's index in its order.
 //! - optionally, fields added after its release, each with a number and a feature: `[1 note: String => ScanNotes]`.
-//! - `seasons`: the check that rejects it if it conflicts with a season ticket; see `season::guard`.
+//! - `seasons`: the check that rejects it if it conflicts with a season ticket; see `command::guard`.
 //! - `apply`: the call that carries it out.
 //!
 //! Released numbers and fields never change. Rows without `=>` are the variants of `Command`, which
@@ -15,32 +15,40 @@
 
 use std::sync::Arc;
 
+use onsale_core::change::Change;
+use onsale_core::check_in::Scan;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
+use onsale_core::orders::{ChargeName, Dispute, Money, OutsideRefund};
+use onsale_core::outcome::SeatRun;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_core::promo_codes::{Codes, Target};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+use onsale_core::ticket::TicketNumber;
+
 use super::service::SeatsResult;
-use super::{
-    Attempts, CallerKind, CommandInfo, CounterCart, CounterExchange, CounterRefund, Delivery, MakeDeal, MetricCategory,
-    PaymentNote, PaymentReference, RebookStep, Request, Resolution, Retry, SeatEffect, Transfer,
-};
-use crate::after_sale::Creditor;
-use crate::change::Change;
-use crate::check_in::Scan;
-use crate::exchange::Exchange;
-use crate::ids::{HoldId, OrderId, PartnerId, SaleId, VisitorId};
-use crate::import::{Manifest, Step};
-use crate::orders::{ChargeName, Dispute, Money, OutsideRefund};
-use crate::organiser::halls::Hall;
-use crate::organiser::tills::Session;
-use crate::outcome::SeatRun;
-use crate::policy::Policy;
-use crate::price::ShortString;
-use crate::promo_codes::{Codes, Target};
-use crate::protocol::{Batch, Serial};
-use crate::rejection::Rejection;
+use super::{CallerKind, CommandInfo, MetricCategory, Request, Retry, SeatEffect};
+use crate::administration::halls::Hall;
+use crate::administration::import::{Manifest, Step};
+use crate::box_office::CounterRefund;
+use crate::box_office::tills::Session;
+use crate::event::policy::Policy;
+use crate::event::schedule::Schedule;
+use crate::exchanges::RebookStep;
+use crate::exchanges::between_events::Exchange;
+use crate::exchanges::make_deal::{CounterExchange, MakeDeal};
+use crate::holds::cart::CounterCart;
+use crate::money::Creditor;
+use crate::orders::outbox::{Attempts, Delivery};
+use crate::orders::season_part::{DisputeStatus, Terms};
+use crate::orders::till::Tender;
+use crate::orders::vault::{DisclosureKind, Envelope, Terms as Privacy};
+use crate::payments::PaymentNote;
+use crate::payments::slow::Transfer;
+use crate::protocol::{Batch, Refusal, Serial};
 use crate::sale::Sale;
-use crate::schedule::Schedule;
-use crate::season::{DisputeStatus, Refusal, Terms};
-use crate::ticket::TicketNumber;
-use crate::till::Tender;
-use crate::vault::{DisclosureKind, Envelope, Terms as Privacy};
+use crate::tickets::Resolution;
 
 with_organiser_commands! {
     |sale, request, partner, changes|
@@ -327,14 +335,14 @@ with_organiser_commands! {
         { order: OrderId }
         seasons: Ok(()), apply: sale.resend_order(partner, *order);
     125 RevisePlan "revise_plan" Operator Frees Remembered Other 4 =>
-        { revision: Arc<crate::plan::PlanRevision> }
+        { revision: Arc<crate::administration::plan::PlanRevision> }
         // The command itself refuses to change the places of a pinned hold.
         seasons: Ok(()), apply: sale.revise_plan(revision, changes);
     126 SetSectionStatus "set_section_status" Operator Frees Remembered Other 4 =>
-        { sections: Vec<u16>, status: crate::plan::SectionStatus, keeps_passes: bool }
+        { sections: Vec<u16>, status: crate::event::sections::SectionStatus, keeps_passes: bool }
         seasons: Ok(()), apply: sale.set_section_status(sections, *status, *keeps_passes, changes);
     127 RecordHolders "record_holders" Leader Neither Repeated Other 4 =>
-        { holdings: Vec<crate::ledger::holders::Holding> }
+        { holdings: Vec<crate::money::ledger::holders::Holding> }
         seasons: Ok(()), apply: sale.record_holders(holdings);
     129 SkipGap "skip_gap" Leader Frees Repeated Other 4 =>
         { since_ms: u64, to_ms: u64 }
@@ -349,20 +357,20 @@ with_organiser_commands! {
         { id: u128, step: Step }
         seasons: Ok(()), apply: sale.import(*id, step, changes);
     133 CorrectContact "correct_contact" Partner Neither Repeated Other 4 =>
-        { correction: super::Correction }
+        { correction: crate::customers::Correction }
         seasons: Ok(()), apply: sale.correct_order_contact(correction);
     134 DisownOrder "disown_order" Partner Neither Repeated Other 4 =>
         { order: OrderId, contact: u128, is_disowned: bool }
         seasons: Ok(()), apply: sale.disown_order(*order, *contact, *is_disowned);
     138 RequestExchange "request_exchange" Partner Frees Repeated Other 4 =>
         { exchange: Arc<Exchange>, provider: ShortString, email_changes: u32, contact: Option<Arc<Envelope>>,
-          check: Option<crate::buyer_limits::BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
+          check: Option<crate::holds::buyer_limits::BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: sale.guard_exchange_request(exchange, partner),
         apply: sale.request_exchange(request, (exchange, *provider, *email_changes), (contact.as_ref(), *check),
             holders, changes);
     139 HoldAddOns "hold_add_ons" Partner Neither Remembered Other 4 =>
-        { order: OrderId, hold: HoldId, buyer: crate::ids::BuyerId, lines: Vec<super::HoldLine>,
-          options: Box<crate::price::PurchaseOptions> }
+        { order: OrderId, hold: HoldId, buyer: onsale_core::ids::BuyerId, lines: Vec<onsale_core::hold_request::HoldLine>,
+          options: Box<onsale_core::price::PurchaseOptions> }
         seasons: Ok(()), apply: sale.hold_add_ons(request, (*order, *hold, *buyer), lines, options, changes);
     140 HoldForOrder "hold_for_order" Operator Frees Remembered Other 4 =>
         { order: OrderId, hold: HoldId, cart: Box<CounterCart> }
@@ -375,23 +383,23 @@ with_organiser_commands! {
             contact: Arc<Envelope>,
             holders: Vec<(u16, Arc<Envelope>)>,
             group: u64,
-            check: crate::buyer_limits::BuyerCheck,
+            check: crate::holds::buyer_limits::BuyerCheck,
             is_transfer: bool,
         }
         seasons: sale.check_unclaimed(*order),
         apply: sale.describe_buyer(request, (*order, *hold, *group), contact, holders, (*check, *is_transfer), changes);
     142 DropUsedDiscounts "drop_used_discounts" Partner Frees Repeated Other 4 =>
-        { hold: HoldId, inbox: crate::buyer_limits::Inbox } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
+        { hold: HoldId, inbox: crate::holds::buyer_limits::Inbox } [1 used_elsewhere: Vec<u8> => BuyersAcrossEvents]
         seasons: sale.check_unpinned_hold(*hold, partner),
         apply: sale.drop_used_discounts(partner, *hold, *inbox, used_elsewhere);
     143 RecordInvoices "record_invoices" Leader Neither Repeated Other 4 =>
-        { resets: u32, orders: crate::invoicing::FiledInvoices }
+        { resets: u32, orders: crate::money::invoicing::FiledInvoices }
         seasons: Ok(()), apply: sale.record_invoices(*resets, orders);
     145 PayOut "pay_out" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64, tender: Tender }
         seasons: Ok(()), apply: sale.pay_out(*order, *amount, tender);
     146 SetPolicyWithOptions "set_policy_with_options" Operator Frees Remembered Other 4 =>
-        { policy: Arc<Policy>, options: Arc<crate::options::EventOptions> }
+        { policy: Arc<Policy>, options: Arc<crate::event::options::EventOptions> }
         seasons: Ok(()), apply: sale.replace_policy(policy, options);
     147 SetAnswers "set_answers" Partner Neither Remembered Other 4 =>
         { order: OrderId, answers: Vec<(u16, Arc<Envelope>)> }
@@ -418,8 +426,8 @@ with_organiser_commands! {
         seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, (*order, *place, *gift), *by_giver);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
-            hold: HoldId, buyer: crate::ids::BuyerId, contact: Arc<Envelope>, is_verified: bool,
-            wanted: crate::waitlist::Wanted,
+            hold: HoldId, buyer: onsale_core::ids::BuyerId, contact: Arc<Envelope>, is_verified: bool,
+            wanted: crate::exchanges::waitlist::Wanted,
         }
         seasons: Ok(()), apply: sale.wait_for_tickets(request, (*hold, *buyer), (contact, *is_verified), wanted);
     156 ChangeWaitlistPlace "change_waitlist_place" Partner Frees Repeated Other 4 =>
@@ -430,13 +438,13 @@ with_organiser_commands! {
             None => sale.change_waitlist_place(partner, *hold, *tickets),
         };
     157 ChangeMemberships "change_memberships" Operator Neither Repeated Other 4 =>
-        { change: crate::memberships::MembershipChange }
+        { change: crate::promotions::memberships::MembershipChange }
         seasons: Ok(()), apply: sale.change_memberships(change);
     158 AttachMember "attach_member" Partner Neither Repeated Other 4 =>
-        { hold: HoldId, member: Option<Box<crate::memberships::Member>> }
+        { hold: HoldId, member: Option<Box<crate::promotions::memberships::Member>> }
         seasons: Ok(()), apply: sale.attach_member(partner, *hold, member.as_deref());
     159 RecordVisit "record_visit" Operator Neither Repeated Other 4 =>
-        { card: u64, visit: crate::memberships::Visit } [1 needs_place: bool => CardPlaces]
+        { card: u64, visit: crate::promotions::memberships::Visit } [1 needs_place: bool => CardPlaces]
         seasons: Ok(()), apply: sale.record_visit(*card, *visit, *needs_place, changes);
     160 RefundAtCounter "refund_at_counter" Operator Frees Remembered Other 3 =>
         { ask: Box<CounterRefund> }
@@ -455,20 +463,20 @@ with_organiser_commands! {
         seasons: Ok(()),
         apply: sale.sell_season_at_counter(partner, (*hold, *order), (events, prices), (payment, tender), changes);
     164 OfferRenewals "offer_renewals" Operator Frees Repeated Other 4 =>
-        { period: crate::season::renewal::Period, offers: Vec<crate::season::renewal::Offer> }
+        { period: crate::packages::seasons::renewal::Period, offers: Vec<crate::packages::seasons::renewal::Offer> }
         seasons: Ok(()), apply: sale.offer_renewals(period, offers, changes);
     165 InviteRenewals "invite_renewals" Operator Neither Repeated Other 4 =>
-        { invitation: Arc<crate::season::renewal::Invitation>, orders: Vec<OrderId> }
+        { invitation: Arc<crate::packages::seasons::renewal::Invitation>, orders: Vec<OrderId> }
         seasons: Ok(()), apply: sale.invite_renewals(invitation, orders);
     166 HoldRenewal "hold_renewal" Partner Frees Remembered Other 4 =>
-        { hold: HoldId, buyer: crate::ids::BuyerId, code: u128, cart: Box<CounterCart> }
+        { hold: HoldId, buyer: onsale_core::ids::BuyerId, code: u128, cart: Box<CounterCart> }
         seasons: Ok(()), apply: sale.hold_renewal(request, (*hold, *buyer), *code, cart, changes);
     167 ReserveGiftCard "reserve_gift_card" Partner Neither Repeated Other 4 =>
         { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }
         // The command runs the season checks itself, because a retry must pass.
         seasons: Ok(()), apply: sale.reserve_gift_card((partner, *hold), *organiser, (*order, *card), *amount_max);
     168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
-        { organiser: SaleId, secret: [u8; 32], issue: crate::gift_cards::Issue }
+        { organiser: SaleId, secret: [u8; 32], issue: crate::money::gift_cards::Issue }
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);
     169 RefundToGiftCard "refund_to_gift_card" Operator Frees Remembered Other 4 =>
         { order: OrderId, places: Vec<u16> }
@@ -521,12 +529,12 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.start_resolver(*epoch, *since_ms, changes);
     185 DismissDiscrepancy "dismiss_discrepancy" Operator Neither Repeated Other 4 =>
         { serial: Serial }
-        seasons: Ok(()), apply: sale.dismiss_discrepancy(*serial);
+        seasons: Ok(()), apply: sale.protocol_mut().dismiss_discrepancy(*serial);
     202 FinishSeriesUpdate "finish_series_update" Leader Neither Repeated Other 4 =>
         { number: u64, report: Vec<u8> }
         seasons: Ok(()), apply: sale.finish_series_update(*number, report);
     203 Reschedule "reschedule" Operator Frees Repeated Other 4 =>
-        { new: Box<crate::directory::NewSchedule> }
+        { new: Box<crate::event::directory::NewSchedule> }
         seasons: Ok(()), apply: sale.reschedule(new, changes);
     186 ResolveTakeover "resolve_takeover" Leader Frees Repeated Other 4 =>
         { epoch: u64, term: u64, events: Vec<SaleId> }
@@ -549,7 +557,7 @@ with_organiser_commands! {
     230 AdvanceSeasons "advance_seasons" Leader Frees Repeated Other 4 =>
         seasons: Ok(()), apply: sale.advance_seasons(changes);
     231 PayBasket "pay_basket" Partner Neither Remembered Checkout 4 =>
-        { event: SaleId, basket: Arc<crate::basket::Basket>, provider: ShortString }
+        { event: SaleId, basket: Arc<crate::orders::basket_part::Basket>, provider: ShortString }
         seasons: Ok(()), apply: sale.pay_basket(partner, *event, basket, *provider, changes);
     233 ReopenTransfer "reopen_transfer" Operator Neither Repeated Other 5 =>
         { order: OrderId, bookings: Vec<(u32, i64)> }
@@ -558,7 +566,7 @@ with_organiser_commands! {
         { hold: HoldId, code: String }
         seasons: Ok(()), apply: sale.attach_referral(partner, *hold, code);
     237 SetSellers "set_sellers" Leader Neither Repeated Other 4 =>
-        { sellers: Arc<crate::sellers::Sellers> }
+        { sellers: Arc<crate::event::sellers::Sellers> }
         seasons: Ok(()), apply: sale.set_sellers(sellers);
     238 AdmitLostHold "admit_lost_hold" Leader Neither Repeated Other 4 =>
         { hold_key: u128 }

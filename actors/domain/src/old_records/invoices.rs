@@ -3,12 +3,14 @@
 //! A *log level* is a version of the replicated log's rules. At level 2, an outbox entry with a new invoice address
 //! (`Addressed`) stood for an invoice, and a later return (`Returned`) for a credit note.
 
-use crate::after_sale::{
-    Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, OutboxEntry, OutboxTopic, Reversal, TaxSubtotal,
-};
-use crate::ids::OrderId;
-use crate::price::prorate;
-use crate::sale::{IssuedInvoice, Sale, apportion, with_tax};
+use onsale_core::ids::OrderId;
+use onsale_core::price::prorate;
+
+use crate::money::invoicing::issue::{IssuedInvoice, apportion, with_tax};
+use crate::money::invoicing::{Invoice, InvoiceAmounts, InvoiceItem, InvoiceKind, TaxSubtotal};
+use crate::orders::outbox::{OutboxEntry, OutboxTopic};
+use crate::sale::Sale;
+use crate::sale::after_sale::Reversal;
 
 impl Sale {
     /// Stores the balance of an order's level-2 invoice, so that credit notes can refer to it.

@@ -1,10 +1,12 @@
 //! Reconstructs the money of an order that was resold or refunded before `Feature::Reversals` recorded it.
 
-use crate::after_sale::{Deal, Fund, FundSource, OrderMoney, Premium};
-use crate::ids::OrderId;
-use crate::ledger::{Account, Cause, PostedShares, Posting};
-use crate::price::sum;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Deal;
+use onsale_core::price::sum;
+
+use crate::money::ledger::{Account, Cause, PostedShares, Posting};
 use crate::sale::Sale;
+use crate::sale::after_sale::{Fund, FundSource, OrderMoney, Premium};
 
 impl Sale {
     /// Corrects `money` from the ledger, because returns under version 2 of the rules did not record what they posted

@@ -6,12 +6,14 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use super::{Message, Serial};
-use crate::bugs::{Bug, planted};
-use crate::command::Service;
-use crate::ids::SaleId;
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::ids::SaleId;
+use onsale_core::stored;
+use onsale_core::stored::Stored as _;
+
+use super::Serial;
+use crate::command::{Message, Service};
 use crate::sale::Sale;
-use crate::stored::Stored as _;
 
 /// A longer message is split, so that a batch always fits a command record.
 const PACKET_BYTES_MAX: usize = 24_000;

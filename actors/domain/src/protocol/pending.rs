@@ -1,7 +1,8 @@
 //! Lists what an actor waits for, so that operators can see work that is stuck.
 
+use onsale_core::ids::{OrderId, SaleId};
+
 use super::Status;
-use crate::ids::{OrderId, SaleId};
 use crate::sale::Sale;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -55,7 +56,7 @@ impl Status {
 }
 
 impl Pending {
-    fn new(kind: PendingKind, subject: &'static str, since_ms: Option<u64>) -> Pending {
+    pub(crate) fn new(kind: PendingKind, subject: &'static str, since_ms: Option<u64>) -> Pending {
         Pending { kind, subject, state: "waiting", peers: Vec::new(), orders: Vec::new(), since_ms, count: 1 }
     }
 }
@@ -89,29 +90,5 @@ impl Sale {
             .reinstated_at_ms
             .map(|at_ms| Pending::new(PendingKind::Reinstatement, "reinstatement", Some(at_ms)));
         messages.chain(reinstatement).chain(transactions).chain(self.pending_legacy_work(actor))
-    }
-
-    fn pending_legacy_work(&self, actor: SaleId) -> impl Iterator<Item = Pending> {
-        let header = self.after_sale_header();
-        let exchanges = header.rebookings.iter().map(move |it| {
-            let (old, new) = (it.trade_in.order, it.trade_in.new_order);
-            let since_ms = self.order(new).map(|order| order.placed_at_ms);
-            Pending {
-                peers: vec![it.old_event],
-                orders: vec![(it.old_event, old), (actor, new)],
-                ..Pending::new(PendingKind::Legacy, "exchange", since_ms)
-            }
-        });
-        let import = header.imports.current.iter().map(|it| Pending {
-            peers: vec![it.home],
-            ..Pending::new(PendingKind::Legacy, "import", Some(it.heard_at_ms))
-        });
-        let steps = self.seasons_due(OrderId(0)).filter_map(|order| self.next_season_step(order));
-        let seasons = steps.map(move |step| Pending {
-            peers: step.asks.iter().map(|(event, _)| *event).collect(),
-            orders: vec![(actor, step.order)],
-            ..Pending::new(PendingKind::Legacy, "season ticket", None)
-        });
-        exchanges.chain(import).chain(seasons)
     }
 }

@@ -5,15 +5,17 @@
 
 use std::sync::Arc;
 
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::change::Change;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+use onsale_core::stored::is_default;
+
 use super::{Plan, Protocol, Serial, Status, Transaction, TransactionId, Update};
-use crate::bugs::{Bug, planted};
-use crate::change::Change;
 use crate::command::Service;
-use crate::ids::{OrderId, SaleId};
-use crate::rejection::Rejection;
+use crate::protocol::Refusal;
 use crate::sale::Sale;
-use crate::season::Refusal;
-use crate::stored::is_default;
 
 /// Events are reinstated one by one, and `orders reinstate` starts the resolver after the last. If that command is
 /// interrupted, the resolver starts after this time.
@@ -129,7 +131,7 @@ impl Sale {
     }
 
     /// Recaps the open transactions and those that changed since `since_ms`, in the order in which they happened here.
-    pub(super) fn restate_transactions(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
+    pub(crate) fn restate_transactions(&mut self, since_ms: u64, changes: &mut Vec<Change>) {
         let protocol = self.protocol();
         let recent = protocol.closed.iter().filter(|(_, it)| it.changed.issued_at_ms() >= since_ms);
         let recent = recent.filter(|(_, it)| it.is_coordinator() || !planted(Bug::OnlyCoordinatorRecaps));
@@ -225,7 +227,7 @@ impl Sale {
     }
 
     /// Stops waiting for a peer that does not exist, and reports the transactions that were committed with it.
-    pub(super) fn abandon_transactions(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
+    pub(crate) fn abandon_transactions(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
         let shared = self.protocol().transactions();
         let shared = shared.filter(|(id, it)| id.coordinator == peer || it.waiting.contains(&peer));
         for (id, mut record) in Vec::from_iter(shared.map(|(id, it)| (*id, it.clone()))) {

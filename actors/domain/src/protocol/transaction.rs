@@ -14,13 +14,16 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use super::{Context, Message, Protocol, Serial, Work};
-use crate::bugs::{Bug, planted};
-use crate::change::Change;
-use crate::ids::SaleId;
-use crate::rejection::Rejection;
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::change::Change;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+
+use super::{Protocol, Serial};
+use crate::command::work::Context;
+use crate::command::{Message, Work};
 use crate::sale::Sale;
-use crate::season::Refusal;
 
 /// The coordinator aborts if a participant has not voted within this time. A prepared participant never times out.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;
@@ -162,6 +165,18 @@ impl Protocol {
     }
 }
 
+/// The maximum number of events in a season ticket.
+pub const EVENTS_MAX: usize = 64;
+
+/// An event's vote against a round.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Refusal {
+    pub event: SaleId,
+    pub why: Rejection,
+}
+
+stored!(Refusal: event why);
+
 impl Sale {
     /// Begins a transaction whose part in this actor, the coordinator, is prepared.
     pub(crate) fn begin_transaction(&mut self, plan: Plan, changes: &mut Vec<Change>) -> TransactionId {
@@ -176,7 +191,7 @@ impl Sale {
         Transaction { actor, plan, status, changed: self.next_serial(), waiting: BTreeSet::new() }
     }
 
-    pub(super) fn receive_update(
+    pub(crate) fn receive_update(
         &mut self,
         from: SaleId,
         actor: SaleId,
@@ -290,5 +305,26 @@ impl Sale {
             Err(why) => Status::aborted(record.actor, why),
         };
         self.raise_status(id, record, decision, changes);
+    }
+
+    pub fn check_no_import(&self) -> Result<(), Rejection> {
+        match self.after_sale_header().imports.current {
+            Some(_) => Err(Rejection::ImportUnderWay),
+            None => Ok(()),
+        }
+    }
+}
+
+/// Splits the events of a new season ticket into the first and the rest. There must be at least two, all distinct.
+pub(crate) fn first_and_others(events: &[SaleId]) -> Result<(SaleId, &[SaleId]), Rejection> {
+    if events.len() > EVENTS_MAX {
+        let max = EVENTS_MAX as u32;
+        return Err(Rejection::TooMuchToKeep { max });
+    }
+    let mut sorted = events.to_vec();
+    sorted.sort_unstable();
+    match events {
+        [first, others @ ..] if !others.is_empty() && sorted.is_sorted_by(|a, b| a < b) => Ok((*first, others)),
+        _ => Err(Rejection::EmptyHold),
     }
 }

@@ -3,8 +3,9 @@
 //! The importing node takes a repeated `Begin` as an event's vote, and sends `Decide`, first to the *home* event. If the
 //! node falls silent, the home aborts, and the other events ask it with `Check`.
 
-use crate::import::{ABORT_AFTER_MS, CHECK_AFTER_MS, Import, Step};
-use crate::rejection::Rejection;
+use onsale_core::rejection::Rejection;
+
+use crate::administration::import::{ABORT_AFTER_MS, CHECK_AFTER_MS, Import, Step};
 use crate::sale::Sale;
 
 impl Import {

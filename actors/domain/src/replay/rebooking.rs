@@ -4,17 +4,18 @@
 //! voids the order. The new event's relay completes an interrupted exchange. The credit passes through
 //! the counter's account in both ledgers.
 
-use crate::after_sale::{Rebooking, TradeIn};
-use crate::change::Change;
-use crate::exchange::Exchange;
-use crate::ids::{HoldId, OrderId, PartnerId, SeatRef};
-use crate::ledger::{Account, Cause};
-use crate::orders::Money;
-use crate::outcome::SeatRuns;
-use crate::payment_reference::PaymentReference;
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SeatRef};
+use onsale_core::orders::Money;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+
+use crate::exchanges::between_events::Exchange;
+use crate::exchanges::{Rebooking, TradeIn};
+use crate::money::ledger::{Account, Cause};
+use crate::orders::till::{Method, Purpose, Tender};
 use crate::sale::Sale;
-use crate::till::{Method, Purpose, Tender};
 
 /// The most unfinished exchanges into one event.
 const PENDING_MAX: u32 = 100;

@@ -6,14 +6,18 @@
 //! An order's *funds* are the amounts that paid for it, by source. Its *shares* are the parts of its price that go to
 //! the organiser, partners, tax and the platform.
 
-use crate::after_sale::{Fund, FundSource, OutboxTopic};
-use crate::bugs::{Bug, planted};
-use crate::change::Change;
-use crate::ids::OrderId;
-use crate::ledger::Shares;
-use crate::outcome::SeatRuns;
-use crate::price::{Price, sum};
-use crate::sale::{Removal, Sale, withdraw_funds};
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::price::{Price, sum};
+
+use crate::money::ledger::Shares;
+use crate::money::postings::withdraw_funds;
+use crate::orders::outbox::OutboxTopic;
+use crate::returns::removal::Removal;
+use crate::sale::Sale;
+use crate::sale::after_sale::{Fund, FundSource};
 
 impl Sale {
     /// Debits the shares of the order's price in proportion to the refund, regardless of what was originally posted.

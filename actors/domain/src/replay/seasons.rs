@@ -23,3 +23,5 @@ mod pin_season;
 mod refund_share;
 mod settle_season;
 pub(crate) mod step;
+
+pub use step::{DECIDE_WITHIN_MS, SeasonStep};

@@ -1,187 +1,204 @@
-//! Read access to the after-sale state: the policy, the ledger, per-order records, the outbox of notifications, and the
-//! background work that the leader has left to do.
+//! After-sale state: everything that follows a purchase. The commands in `command/service.rs` change it.
+//!
+//! Rows are never removed individually from its tables, so their order is the same on every replica and after a
+//! restore. An *envelope* is an encrypted record of personal data in the sale's vault.
+//!
+//! A *log level* is a version of the replicated log's rules. The `level_2_*` indexes serve orders from before log level
+//! 3, which recorded less about refunds and invoices.
 
+mod money;
+pub(crate) mod queries;
+mod record;
+mod state;
+
+use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crate::after_sale::{
-    AfterSaleHeader, AfterSaleRecord, EventStatus, FlaggedOrder, LeaseStage, OutboxCursor, OutboxEntry, OutboxTopic,
-    TicketCounts,
-};
-use crate::ids::OrderId;
-use crate::ledger::Ledger;
-use crate::orders::{Payment, Payments};
-use crate::policy::Policy;
-use crate::sale::Sale;
-use crate::vault::VaultEntry;
+pub use money::{OrderMoney, Premium, Reversal, ReversalReason};
+use onsale_core::collections::{ChunkedVec, IdTable, RecentCache};
+use onsale_core::digest::hash_key;
+use onsale_core::ids::OrderId;
+use onsale_core::stored;
+pub use record::{AfterSaleRecord, Fund, FundSource, Lease, LeaseStage};
+pub(crate) use state::AfterSaleImage;
+pub use state::AfterSaleState;
 
-/// Bulk refunds, such as for a cancelled event, pause while this many refunds are pending at payment providers.
-const PENDING_REFUNDS_MAX: u32 = 4_000;
+use crate::event::policy::Policy;
+use crate::event::schedule::{Schedule, Timetable};
+use crate::exchanges::Rebooking;
+use crate::money::VoucherLabel;
+use crate::money::ledger::{CachedShares, Ledger};
+use crate::orders::outbox::{Anomaly, FlaggedOrder, OutboxCursor, OutboxEntry, OutboxTopic};
+use crate::orders::{Group, ticket_records};
 
-/// The after-sale metrics that nodes publish.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
-pub struct AfterSaleCounts {
-    pub tally: TicketCounts,
-    pub imbalance: u64,
-    /// Flagged orders that have not been reviewed.
-    pub unusual: u32,
-    /// Box-office leases that have ended without a final report.
-    pub overdue_leases: u32,
-    /// Notifications that failed permanently.
-    pub set_aside: u32,
-    /// The age of the oldest outbox entry that some destination has not processed.
-    pub outbox_lag_ms: u64,
+/// The most rows in a table that is not bounded by the event's orders.
+pub(crate) const ROWS_MAX: usize = 1 << 20;
+/// The longest name, address or reference, in bytes.
+pub const TEXT_MAX: usize = 400;
+
+#[derive(Clone, Debug)]
+pub(crate) struct AfterSale {
+    pub(crate) header: AfterSaleHeader,
+    pub(crate) ledger: Ledger,
+    pub(crate) share_cache: RecentCache<CachedShares>,
+    pub(crate) records: IdTable<AfterSaleRecord>,
+    pub(crate) ticket_records: ticket_records::TicketRecords,
+    /// The amount left on each voucher.
+    pub(crate) vouchers: IdTable<i64>,
+    pub(crate) voucher_labels: IdTable<VoucherLabel>,
+    /// The orders with a refund that their partner has yet to pay. Derived from the records.
+    pub(crate) unpaid: BTreeSet<OrderId>,
+    /// The sum of `AfterSaleRecord::overpaid_profit`. Derived from the records.
+    pub(crate) overpaid_profit: i64,
+    /// The numbers of the postings that amended orders without an `OrderMoney`. Derived from the ledger.
+    pub(crate) level_2_postings: BTreeSet<(OrderId, u32)>,
+    /// The order number and the index of each entry with `OutboxTopic::is_level_2_invoicing`. Derived from the outbox.
+    pub(crate) level_2_invoicing: BTreeSet<(u32, u32)>,
+    /// The time of the last invoice or credit note before log level 4. Derived from the outbox.
+    pub(crate) last_legacy_invoice_ms: Option<u64>,
+    /// The orders that may need an invoice or a credit note after the current command, each with its contact and its
+    /// number of reversals from before that command.
+    pub(crate) to_invoice: BTreeMap<OrderId, (Option<u32>, usize)>,
+    /// A hash of each manually booked money transfer, keyed by the transfer's reference.
+    pub(crate) transfers: IdTable<u128>,
+    /// The current envelope number of each reminder subscription, keyed by the number of its first envelope.
+    pub(crate) reminders: IdTable<u32>,
+    /// The number of unfinished payments of each buyer.
+    pub(crate) payment_tries: IdTable<u32>,
+    /// The orders that are flagged for staff to review.
+    pub(crate) unusual: ChunkedVec<FlaggedOrder>,
+    pub(crate) outbox: ChunkedVec<OutboxEntry>,
+    /// The groups of buyers, by partner and name.
+    pub(crate) groups: IdTable<Group>,
+    /// The deadline and ID of every order that must join a buying group in time, sorted by deadline.
+    pub(crate) group_deadlines: ChunkedVec<(u64, OrderId)>,
+    /// Derived from the newest policy.
+    pub(crate) timetable: Timetable,
+    /// Applies until a policy is set.
+    default_policy: Arc<Policy>,
 }
 
-impl Sale {
-    pub fn policy(&self) -> &Arc<Policy> {
-        self.after_sale.policy()
+/// The part of the after-sale state that stays small.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct AfterSaleHeader {
+    /// Each policy, with the number of the first order to which it applies.
+    pub policies: Vec<(u32, Arc<Policy>)>,
+    /// Whether the event takes place as planned, or was postponed or cancelled.
+    pub status: EventStatus,
+    /// The number of orders that have been notified of, or refunded for, a postponement or cancellation.
+    pub swept: u32,
+    /// The number of reminders that have been queued.
+    pub reminded: u32,
+    /// The number of unusual orders that staff have reviewed.
+    pub reviewed: u32,
+    /// Each notification destination's progress through the outbox.
+    pub positions: Vec<OutboxCursor>,
+    /// The orders that assign seats to offline box offices.
+    pub leases: Vec<OrderId>,
+    /// The ends of the settlement periods that are closed, Unix milliseconds.
+    pub closed_ms: Vec<u64>,
+    pub tally: TicketCounts,
+    /// The number of group-buying deadlines that have been processed.
+    pub processed_group_deadlines: u32,
+    /// `None` until the first `SetSchedule`.
+    pub schedule: Option<Schedule>,
+    /// The destination while the policy lists none. Empty for events from before log level 3.
+    pub default_email: String,
+    pub room_options: onsale_core::waiting_room::options::RoomOptions,
+    /// The earliest time for the next notifications of the waiting list, Unix milliseconds.
+    pub waitlist_next_ms: u64,
+    pub imports: crate::administration::import::Imports,
+    /// The unfinished exchanges from other events.
+    pub rebookings: Vec<Rebooking>,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub enum EventStatus {
+    #[default]
+    AsPlanned,
+    /// The first `orders` orders, and those chosen before `at_ms`, are fully refundable until `answer_until_ms`.
+    Postponed {
+        starts_at_ms: u64,
+        answer_until_ms: u64,
+        orders: u32,
+        at_ms: u64,
+    },
+    Cancelled,
+}
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct TicketCounts {
+    pub entered: u32,
+    pub returned: u32,
+    pub exchanged: u32,
+    pub resold: u32,
+}
+
+stored!(AfterSaleHeader: policies status swept reminded reviewed positions leases closed_ms tally
+    processed_group_deadlines;
+    added 3: schedule default_email room_options waitlist_next_ms imports rebookings);
+stored!(EventStatus: 1 AsPlanned, 2 Postponed { starts_at_ms answer_until_ms orders at_ms }, 3 Cancelled);
+stored!(TicketCounts: entered returned exchanged resold);
+
+/// Returns the key of a voucher, however its code is typed. The code itself never enters the log.
+pub fn voucher_key(code: &str) -> u128 {
+    hash_key(onsale_core::check_in::normalize_name(code))
+}
+
+impl AfterSaleHeader {
+    /// Returns whether the event's only destination is `default_email`.
+    #[inline]
+    pub fn uses_default_email(&self) -> bool {
+        let newest = self.policies.last();
+        !self.default_email.is_empty()
+            && newest.is_none_or(|(_, policy)| policy.destinations.is_empty() && !policy.is_silent)
     }
 
-    pub fn after_sale_header(&self) -> &AfterSaleHeader {
-        &self.after_sale.header
+    /// Returns whether the policy lists destinations, which may want every order and posting.
+    #[inline]
+    pub(crate) fn has_chosen_destinations(&self) -> bool {
+        !self.positions.is_empty() && !self.uses_default_email()
     }
+}
 
-    pub fn ledger(&self) -> &Ledger {
-        &self.after_sale.ledger
-    }
-
-    /// Returns an order's after-sale record, which holds its returns, invoices and contact.
-    pub fn after_sale_record(&self, order: OrderId) -> Option<&AfterSaleRecord> {
-        self.after_sale.records.get(order.0)
-    }
-
-    /// Returns whether an order was imported, or exchanged for one that was.
-    pub fn is_imported(&self, order: OrderId) -> bool {
-        self.after_sale_record(order).is_some_and(|record| record.imported.is_some())
-    }
-
-    /// Returns the order with this number, counted from 0.
-    pub fn nth_order(&self, number: u32) -> Option<OrderId> {
-        self.orders.nth(number)
-    }
-
-    /// Returns the number of orders, cancelled ones included.
-    pub fn orders_placed(&self) -> u32 {
-        self.orders.len() as u32
-    }
-
-    /// Returns how many times the sale was reset in test mode.
-    pub fn reset_count(&self) -> u32 {
-        self.orders.feed().epoch()
-    }
-
-    pub fn voucher(&self, key: u128) -> Option<i64> {
-        self.after_sale.vouchers.get(key).copied()
+impl AfterSale {
+    /// Returns the newest policy.
+    pub(crate) fn policy(&self) -> &Arc<Policy> {
+        self.policy_at(u32::MAX)
     }
 
     /// Returns the policy under which an order was placed.
-    pub fn policy_of_order(&self, order: OrderId) -> Option<&Arc<Policy>> {
-        let sold = self.orders.get(order)?.sold.index();
-        Some(self.after_sale.policy_at(sold))
+    pub(crate) fn policy_at(&self, order: u32) -> &Arc<Policy> {
+        let found = self.header.policies.iter().rfind(|it| it.0 <= order);
+        found.map_or(&self.default_policy, |(_, policy)| policy)
     }
 
-    pub fn outbox_entry(&self, number: u32) -> Option<OutboxEntry> {
-        self.after_sale.outbox.get(number as usize).copied()
+    /// Appends an entry to the outbox, if the event has a destination that may want it.
+    pub(crate) fn notify(&mut self, level: u32, at_ms: u64, subject: u32, topic: OutboxTopic) {
+        // These topics are for integrations such as webhooks, so the default email to buyers never needs them.
+        let is_for_systems = matches!(topic, OutboxTopic::Placed | OutboxTopic::PaymentChanged | OutboxTopic::Posting);
+        if self.header.has_chosen_destinations() || !is_for_systems && self.header.uses_default_email() {
+            if topic.is_level_2_invoicing() {
+                self.level_2_invoicing.insert((subject, self.outbox.len() as u32));
+            }
+            let entry = OutboxEntry::new(level, at_ms, subject, topic);
+            self.outbox.push(entry);
+        }
     }
 
-    /// Returns the index and content of each outbox entry about the order with this number. The iterator searches a
-    /// cheap copy of the outbox, so it does not block the sale.
-    pub fn outbox_of(&self, order: u32) -> impl Iterator<Item = (u32, OutboxEntry)> + Send + use<> {
-        let outbox = self.after_sale.outbox.clone();
-        (0..self.outbox_len()).filter_map(move |index| {
-            let entry = *outbox.get(index as usize)?;
-            // In the excluded topics, `subject` numbers a posting, a reminder or a visitor rather than an order.
-            let is_own = entry.subject == order
-                && !matches!(entry.topic, OutboxTopic::Posting | OutboxTopic::Reminder)
-                && !entry.topic.is_for_visitor();
-            is_own.then_some((index, entry))
-        })
+    /// Increments a buyer's unfinished payments and returns the count, or 0 if the table is full.
+    pub(crate) fn count_payment_try(&mut self, key: u128) -> u32 {
+        if self.payment_tries.len() < ROWS_MAX || self.payment_tries.contains(key) {
+            self.payment_tries.update(key, |count| *count = count.saturating_add(1));
+        }
+        self.payment_tries.get(key).copied().unwrap_or(0)
     }
 
-    pub fn outbox_len(&self) -> u32 {
-        self.after_sale.outbox.len() as u32
-    }
-
-    /// Returns `None` if the reminder was erased.
-    pub fn reminder(&self, number: u32) -> Option<&VaultEntry> {
-        let (_, envelope) = self.after_sale.reminders.nth(number)?;
-        self.vault.get(*envelope)
-    }
-
-    /// Returns an entry of the list of orders that were flagged for review.
-    pub fn flagged_order(&self, number: u32) -> Option<FlaggedOrder> {
-        self.after_sale.unusual.get(number as usize).copied()
-    }
-
-    pub(crate) fn all_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.orders.payments().into_iter().flat_map(Payments::all)
-    }
-
-    /// Returns the cursors of the destinations that have unprocessed outbox entries.
-    pub fn pending_destinations(&self) -> impl Iterator<Item = &OutboxCursor> {
-        let cursors = self.after_sale_header().positions.iter();
-        cursors.filter(|cursor| cursor.oldest_waiting() < self.outbox_len())
-    }
-
-    /// Returns the number of orders that the batch command `SweepOrders` has yet to process after the event's status
-    /// became postponed or cancelled.
-    pub fn orders_to_sweep(&self) -> u32 {
-        let affected = match self.after_sale_header().status {
-            EventStatus::AsPlanned => 0,
-            EventStatus::Postponed { orders, .. } => orders,
-            EventStatus::Cancelled => self.orders_placed(),
-        };
-        affected.saturating_sub(self.after_sale_header().swept)
-    }
-
-    /// Returns whether unsent reminders are due at `now_ms`.
-    pub(crate) fn has_reminders_at(&self, now_ms: u64) -> bool {
-        // `reminded` counts the reminders that have been processed.
-        (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
-            && self.reminder_times().is_some_and(|(at_ms, _)| at_ms <= now_ms)
-            && self.after_sale_header().status != EventStatus::Cancelled
-    }
-
-    /// Returns whether `SweepOrders` should be proposed now.
-    pub fn is_sweep_due(&self, now_ms: u64) -> bool {
-        // Only the last three jobs make bulk refunds, so only they wait for the providers' backlog to shrink.
-        self.has_reminders_at(now_ms)
-            || self.slow_payment_due(now_ms).is_some()
-            || !self.waitlist_round(now_ms).is_empty()
-            || (self.orders_to_sweep() > 0
-                || self.due_section_refunds().next().is_some()
-                || self.due_group_order(now_ms).is_some())
-                && self.pending_refunds() < PENDING_REFUNDS_MAX
-    }
-
-    /// Returns whether a notification or a `SweepOrders` is pending, now or later.
-    #[inline]
-    pub fn has_background_work(&self) -> bool {
-        // Asking what is due at `u64::MAX` finds work that is scheduled for any time.
-        self.has_after_sale
-            && (self.orders_to_sweep() > 0
-                || !self.extensions.plan.to_refund.is_empty()
-                || self.has_reminders_at(u64::MAX)
-                || self.slow_payment_due(u64::MAX).is_some()
-                || self.has_waitlist()
-                || self.due_group_order(u64::MAX).is_some()
-                || self.pending_destinations().next().is_some())
-    }
-
-    pub fn after_sale_counts(&self, now_ms: u64) -> AfterSaleCounts {
-        let header = self.after_sale_header();
-        let leases = header.leases.iter().filter_map(|order| self.after_sale_record(*order)?.lease.as_ref());
-        let overdue = leases.filter(|lease| lease.stage == LeaseStage::Open && lease.until_ms < now_ms);
-        let waiting = self.pending_destinations().filter_map(|position| self.outbox_entry(position.oldest_waiting()));
-        let ages_ms = waiting.map(|entry| now_ms.saturating_sub(entry.at_ms));
-        let failed_counts = header.positions.iter().map(OutboxCursor::failed_count);
-        AfterSaleCounts {
-            tally: header.tally,
-            imbalance: self.ledger().imbalance(),
-            unusual: (self.after_sale.unusual.len() as u32).saturating_sub(header.reviewed),
-            overdue_leases: overdue.count() as u32,
-            set_aside: failed_counts.fold(0, u32::saturating_add),
-            outbox_lag_ms: ages_ms.max().unwrap_or(0),
+    pub(crate) fn flag_unusual(&mut self, order: OrderId, at_ms: u64, why: Anomaly) {
+        let last = self.unusual.last();
+        let is_listed = last.is_some_and(|last| (last.order, last.why) == (order, why));
+        if self.unusual.len() < ROWS_MAX && !is_listed {
+            self.unusual.push(FlaggedOrder { order, at_ms, why });
         }
     }
 }

@@ -3,16 +3,17 @@
 //!
 //! `planted` switches on a deliberate bug for mutation tests.
 
-use crate::bounds::TIME_MAX_MS;
-use crate::bugs::{Bug, planted};
-use crate::change::Change;
+use onsale_core::bounds::TIME_MAX_MS;
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::change::Change;
+use onsale_core::digest::mix;
+use onsale_core::digest_words::rejection_words;
+use onsale_core::features::Feature;
+use onsale_core::idempotency::Lookup;
+use onsale_core::outcome::{Done, Outcome, SeatRuns};
+use onsale_core::rejection::Rejection;
+
 use crate::command::{Command, CommandKind, Request, Retry, Service};
-use crate::digest::mix;
-use crate::digest_words::rejection_words;
-use crate::features::Feature;
-use crate::idempotency::Lookup;
-use crate::outcome::{Done, Outcome, SeatRuns};
-use crate::rejection::Rejection;
 use crate::sale::Sale;
 
 impl Sale {
@@ -36,7 +37,7 @@ impl Sale {
             self.run_timers(request, changes);
         }
         let first_change = changes.len();
-        let awaited_prices = self.phase == crate::rejection::Phase::Announced && self.awaits_prices();
+        let awaited_prices = self.phase == onsale_core::rejection::Phase::Announced && self.awaits_prices();
         let outcome = decide(self, request, changes);
         if awaited_prices {
             self.open_if_overdue(changes);

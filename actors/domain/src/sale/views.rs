@@ -1,16 +1,17 @@
 //! Basic read-only accessors of a sale: counts, holds, orders and seat maps.
 
-use crate::change::SeatState;
-use crate::hold::Hold;
-use crate::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
-use crate::order::Order;
-use crate::orders::OrderRecord;
-use crate::rejection::{Phase, Rejection};
-use crate::rules::SaleRules;
+use onsale_core::change::SeatState;
+use onsale_core::hold::Hold;
+use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
+use onsale_core::order::Order;
+use onsale_core::orders::OrderRecord;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::{ENDED_MAX, Purpose, SectionPlanes};
+use onsale_core::venue::Venue;
+use onsale_core::waiting_room::WaitingRoom;
+
 use crate::sale::Sale;
-use crate::seating::{ENDED_MAX, Purpose, SectionPlanes};
-use crate::venue::Venue;
-use crate::waiting_room::WaitingRoom;
 
 /// The numbers of seats, holds and orders in a sale.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
@@ -28,7 +29,7 @@ pub struct Counts {
     pub remembered: usize,
 }
 
-/// The status of a hold. Only recently ended holds are remembered: see `seating/ended.rs`.
+/// The status of a hold. Only recently ended holds are remembered: see `onsale_core::seating::ended`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub enum HoldLookup {
     Held(Hold),
@@ -158,7 +159,7 @@ impl Sale {
     /// Returns why a new idempotency key would be rejected at `now_ms`.
     pub fn key_rejection(&self, partner: PartnerId, key: IdempotencyKey, now_ms: u64) -> Option<Rejection> {
         match self.idempotency.lookup(partner, key, 0, now_ms) {
-            crate::idempotency::Lookup::Refused(rejection) => Some(rejection),
+            onsale_core::idempotency::Lookup::Refused(rejection) => Some(rejection),
             _ => None,
         }
     }

@@ -1,8 +1,9 @@
 //! Prefetches the memory that a batch of commands will need, so that their CPU cache misses overlap. This affects only
 //! speed, and never changes the sale.
 
-use crate::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use crate::prefetch::CacheLines;
+use onsale_core::collections::prefetch::CacheLines;
+use onsale_core::ids::{BuyerId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+
 use crate::sale::Sale;
 
 /// Shorter batches skip the second pass: they have few cache misses to overlap.

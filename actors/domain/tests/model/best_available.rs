@@ -1,12 +1,13 @@
 //! Checks by brute force that best-available seating is optimal, both for adjacent seats and for split parties.
 
-use onsale_domain::command::CategoryChoice;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::CategoryChoice;
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::Sale;
 use proptest::prelude::*;
 
 use crate::model::random::{Rng, long_row, row};

@@ -2,10 +2,10 @@
 //!
 //! Buyer 0 is anonymous. `level` is the log level, the version of the sale's rules.
 
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::Sale;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
@@ -28,7 +28,7 @@ impl Shops {
         self.calls += 1;
         let step = Step { partner, channel: 1, key: key(1_000, self.calls), hash: self.calls, action };
         let outcome = self.sale.apply(1_000, &step.request(), &mut Vec::new());
-        assert_eq!(onsale_domain::invariants::check(&self.sale), []);
+        assert_eq!(onsale_domain::sale::invariants::check(&self.sale), []);
         match outcome {
             Outcome::Done(_) => Ok(self.calls),
             Outcome::Rejected(rejection) => Err(rejection),

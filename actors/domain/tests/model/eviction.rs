@@ -3,11 +3,12 @@
 //! A key contains its creation time. Eviction raises the partner's *watermark*, and an unknown key that is not newer
 //! than the watermark is rejected as expired.
 
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::FIRST_LEVEL;
-use onsale_domain::{Feature, Sale};
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::features::Feature;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
@@ -81,7 +82,7 @@ fn rejections_are_kept_for_65536_entries_and_then_expire_keys_at_level_1() {
         assert_eq!(apply(&mut sale, now, step), Outcome::Rejected(expected), "{n}");
     }
     assert_eq!(sale.counts().remembered, 65_537);
-    assert_eq!(onsale_domain::invariants::check(&sale), []);
+    assert_eq!(onsale_domain::sale::invariants::check(&sale), []);
     let restored = Sale::restore(sale.export()).unwrap();
     assert_eq!(restored.full_hash(), sale.full_hash());
 }
@@ -120,7 +121,7 @@ fn confirmation_survives_evictions_caused_by_other_buyers() {
             if !use_rejections {
                 assert_eq!(apply(&mut sale, now, &paid), expired);
             }
-            assert_eq!(onsale_domain::invariants::check(&sale), []);
+            assert_eq!(onsale_domain::sale::invariants::check(&sale), []);
         }
     }
 }
@@ -141,7 +142,7 @@ fn successes_are_kept_for_65536_entries() {
     let first = step(1_001, 2, Action::Pause);
     assert_eq!(apply(&mut sale, now, &first), Outcome::Rejected(Rejection::KeyExpired));
     assert!(matches!(apply(&mut sale, now, &last.unwrap()), Outcome::Done(_)));
-    assert_eq!(onsale_domain::invariants::check(&sale), []);
+    assert_eq!(onsale_domain::sale::invariants::check(&sale), []);
 }
 
 /// Log time is *provisional* while it lags behind the real clock, until the jump forward is confirmed. Keys that

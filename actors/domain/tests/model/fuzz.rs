@@ -1,13 +1,13 @@
 //! Tests that `apply` and `restore` neither panic nor leave a sale inconsistent, whatever their input.
 
+use onsale_core::change::Change;
+use onsale_core::hold_request::{CategoryChoice, HoldLine};
+use onsale_core::ids::{ChannelId, Revision, SeatRef};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::command::{CategoryChoice, HoldLine};
-use onsale_domain::ids::{ChannelId, Revision, SeatRef};
-use onsale_domain::invariants;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::sale::invariants;
 use proptest::prelude::*;
 
 use crate::model::random::{self, Rng};
@@ -124,7 +124,7 @@ fn fuzz_apply(seed: u64) {
     let mut rng = Rng(seed);
     let venue = any_venue(&mut rng);
     let rules = SaleRules { test_mode: true, ..SaleRules::default() };
-    let Ok(mut sale) = Sale::new(&venue, rules, seed, onsale_domain::Feature::HIGHEST_LEVEL) else {
+    let Ok(mut sale) = Sale::new(&venue, rules, seed, onsale_core::features::Feature::HIGHEST_LEVEL) else {
         panic!("seed {seed}: a valid venue was rejected");
     };
     let mut changes: Vec<Change> = Vec::new();
@@ -151,7 +151,8 @@ fn fuzz_apply(seed: u64) {
 fn fuzz_restore(seed: u64) {
     let mut rng = Rng(seed);
     let venue = random::venue(&mut rng);
-    let mut sale = Sale::new(&venue, SaleRules::default(), seed, onsale_domain::Feature::HIGHEST_LEVEL).unwrap();
+    let mut sale =
+        Sale::new(&venue, SaleRules::default(), seed, onsale_core::features::Feature::HIGHEST_LEVEL).unwrap();
     for number in 0..40_u64 {
         let best = |n: u64| best_line(n as u16, CategoryChoice::Any, 0, false, true);
         let action = match (number, rng.below(3)) {
@@ -213,7 +214,7 @@ proptest! {
 fn a_venue_that_is_too_large_is_refused() {
     let general = |capacity| SectionPlan::General { capacity, category: 0 };
     let refused = |sections| {
-        Sale::new(&Venue { sections }, SaleRules::default(), 1, onsale_domain::Feature::HIGHEST_LEVEL).is_err()
+        Sale::new(&Venue { sections }, SaleRules::default(), 1, onsale_core::features::Feature::HIGHEST_LEVEL).is_err()
     };
     assert!(refused(vec![general(u32::MAX), general(u32::MAX)]));
     assert!(refused(vec![general(0); 70_000]));

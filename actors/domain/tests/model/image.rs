@@ -1,8 +1,9 @@
 //! Tests that an image (a copy-on-write snapshot of a sale) is unaffected by later commands.
 
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::{Sale, invariants};
+use onsale_core::outcome::Outcome;
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::sale::invariants;
 
 use crate::model::steps::{Action, Step, key, standing_sale};
 
@@ -24,7 +25,7 @@ fn place(sale: &mut Sale, at_ms: u64, hold: u128, ttl_ms: u32) {
 
 #[test]
 fn image_is_unchanged_by_later_commands() {
-    let mut sale = standing_sale(2 * HOLDS, SaleRules::default(), onsale_domain::Feature::HIGHEST_LEVEL);
+    let mut sale = standing_sale(2 * HOLDS, SaleRules::default(), onsale_core::features::Feature::HIGHEST_LEVEL);
     apply(&mut sale, START_MS, 1 << 40, Action::Open);
     for hold in 1..=HOLDS {
         // Every third hold expires early.

@@ -1,8 +1,8 @@
 //! A seeded random number generator (SplitMix64), and generators of random venues and rules.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::ids::ChannelId;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
 
 pub struct Rng(pub u64);
 

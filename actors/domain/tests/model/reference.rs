@@ -9,13 +9,13 @@ mod revision;
 
 use std::collections::{BTreeMap, VecDeque};
 
-use onsale_domain::Feature;
-use onsale_domain::command::HoldLine;
-use onsale_domain::ids::{ChannelId, HoldId, Revision, SeatRef};
-use onsale_domain::outcome::{Done, Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::venue::Venue;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{ChannelId, HoldId, Revision, SeatRef};
+use onsale_core::outcome::{Done, Outcome, SeatRun, SeatRuns};
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::venue::Venue;
 
 use crate::model::seating::{self, Filter, Section, State, Stock};
 use crate::model::steps::{Action, Step};

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::Feature;
-use onsale_domain::command::CategoryChoice;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::venue::{Attributes, SectionPlan, Venue};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::CategoryChoice;
+use onsale_core::ids::SeatRef;
+use onsale_core::venue::{Attributes, SectionPlan, Venue};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {

@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
+use onsale_core::change::Change;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SeatRef};
-use onsale_domain::invariants;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::plan::PlanRevision;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::sale::invariants;
 
 #[derive(Clone, Debug)]
 pub enum Action {

@@ -3,17 +3,18 @@
 
 use std::sync::Arc;
 
-use onsale_domain::Feature;
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::change::{Change, Fact};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::{Outcome, SeatRuns};
+use onsale_core::seating::SectionPlanes;
+use onsale_core::venue::{SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::SectionPlanes;
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Request};
-use onsale_domain::ids::SeatRef;
-use onsale_domain::invariants;
-use onsale_domain::outcome::{Outcome, SeatRuns};
-use onsale_domain::plan::PlanRevision;
-use onsale_domain::sale::FIRST_LEVEL;
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::sale::invariants;
 use proptest::prelude::*;
 
 use crate::model::random::{self, Rng};

@@ -1,12 +1,16 @@
 //! Tests add-ons that are bought after their tickets. In the festival example, camping needs a weekend pass.
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::{Sale, invariants};
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::holds::ChangeHold;
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::sale::invariants;
 
 use crate::policy::festival::festival;
 use crate::policy::shop::DAY_MS;
@@ -80,7 +84,7 @@ fn each_qualifying_ticket_allows_one_add_on_across_orders_and_holds() {
 fn preview_of_a_cancellation_includes_later_add_ons() {
     let (mut event, passes) = with_passes(1);
     let camping = buy(&mut event, passes, 1).unwrap();
-    let (sunday, status) = (event.section("Sunday"), onsale_domain::plan::SectionStatus::Cancelled);
+    let (sunday, status) = (event.section("Sunday"), onsale_domain::event::sections::SectionStatus::Cancelled);
     let preview = event.sale.preview_section_status(&[sunday], status, false).unwrap();
     event.run(crate::policy::plan::cancel(sunday));
     event.run(Service::SweepOrders);

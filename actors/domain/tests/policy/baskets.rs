@@ -6,16 +6,19 @@
 
 use std::sync::Arc;
 
-use onsale_domain::Feature;
-use onsale_domain::after_sale::GroupStage;
-use onsale_domain::command::{ChangeHold, Command, HoldLine, PaymentReference, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::{PurchaseOptions, ShortString};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::holds::ChangeHold;
+use onsale_domain::orders::GroupStage;
+use onsale_domain::orders::vault::{Envelope, Terms};
 use onsale_domain::sale::HoldLookup;
-use onsale_domain::vault::{Envelope, Terms};
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, Rng, Shop, charge};

@@ -2,15 +2,20 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::buyer_limits::BuyerCheck::{self, ReplaceUnpaid, Unverified, Verified};
-use onsale_domain::buyer_limits::Inbox;
-use onsale_domain::command::{Command, Correction, HoldLine, MakeDeal, Payer, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection::{self, *};
-use onsale_domain::vault::Envelope;
-use onsale_domain::{Payment, PaymentNote, Sale};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::{Deal, Payment};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+use onsale_core::rejection::Rejection::*;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::customers::Correction;
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::holds::buyer_limits::BuyerCheck::{ReplaceUnpaid, Unverified, Verified};
+use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::payments::PaymentNote;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Rng, Shop, charge};
 use crate::policy::vault::envelope;

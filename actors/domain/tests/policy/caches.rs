@@ -1,10 +1,13 @@
 //! Tests that the caches of prices and postings change no result when many buyers arrive in one millisecond.
 
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use onsale_domain::{Sale, invariants};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::sale::invariants;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Rng, Shop};
 

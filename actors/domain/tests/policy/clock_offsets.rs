@@ -1,9 +1,9 @@
 //! Tests the dates of records that are made while log time is behind the system clock.
 
-use onsale_domain::TicketNumber;
-use onsale_domain::check_in::Scan;
+use onsale_core::check_in::Scan;
+use onsale_core::ids::OrderId;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::Service::{RecordScan, SetClockOffset, SkipGap};
-use onsale_domain::ids::OrderId;
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop};
 
@@ -75,9 +75,10 @@ fn daily_pass_admits_once_on_the_day_that_only_the_system_clock_has_reached() {
 
 #[test]
 fn type_or_batch_that_has_ended_by_the_system_clock_is_not_sold() {
-    use onsale_domain::command::{Command, HoldLine, PlaceHold, Request};
-    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId};
-    use onsale_domain::rejection::Rejection;
+    use onsale_core::hold_request::{HoldLine, PlaceHold};
+    use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId};
+    use onsale_core::rejection::Rejection;
+    use onsale_domain::command::{Command, Request};
 
     use crate::policy::shop::{NEWEST_LEVEL, parse_time};
 

@@ -7,16 +7,19 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{Deal, OutboxTopic};
-use onsale_domain::command::{Command, MakeDeal, Payer, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, VisitorId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::vault::{Envelope, Terms};
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan};
-use onsale_domain::{Sale, TicketNumber};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, VisitorId};
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::ticket::TicketNumber;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::orders::outbox::OutboxTopic;
+use onsale_domain::orders::vault::{Envelope, Terms};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};

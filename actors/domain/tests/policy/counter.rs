@@ -4,12 +4,14 @@
 //! a set time. The *vault* stores personal data as encrypted, numbered *envelopes*, and its `live_count()` counts them.
 //! Amounts are in cents.
 
-use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
-use onsale_domain::ids::{HoldId, OrderId, SeatRef, VisitorId};
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::schedule::Schedule;
-use onsale_domain::till::Tender;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{HoldId, OrderId, SeatRef, VisitorId};
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::schedule::Schedule;
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::orders::till::Tender;
 
 use crate::policy::shop::{DAY_MS, PARTNER};
 use crate::policy::test_event::{BasketItem, TestEvent};
@@ -185,12 +187,15 @@ fn reservation_that_is_due_at_the_start_follows_the_date() {
 
 #[test]
 fn partner_that_is_not_admitted_only_completes_its_holds_and_serves_its_orders() {
-    for (is_restricted, exception) in [(false, PARTNER), (true, onsale_domain::ids::PartnerId(99))] {
+    for (is_restricted, exception) in [(false, PARTNER), (true, onsale_core::ids::PartnerId(99))] {
         let mut event = crate::policy::festival::festival(SaleRules::default());
         let pass = [event.standing("Weekend", 1)];
         let held = event.hold(&pass).unwrap();
-        let sellers =
-            onsale_domain::sellers::Sellers { is_restricted, exceptions: [exception].into(), ..Default::default() };
+        let sellers = onsale_domain::event::sellers::Sellers {
+            is_restricted,
+            exceptions: [exception].into(),
+            ..Default::default()
+        };
         event.run(Service::SetSellers { sellers: sellers.into() });
 
         let refusal = Some(Rejection::PartnerNotAdmitted);
@@ -212,7 +217,7 @@ fn older_directory_changes_the_sellers_only_after_a_restore() {
     for (history, map_version, excludes, is_refused) in
         [(1, 10, true, true), (1, 9, false, true), (1, 12, false, false), (1, 11, true, false), (2, 5, true, true)]
     {
-        let sellers = onsale_domain::sellers::Sellers {
+        let sellers = onsale_domain::event::sellers::Sellers {
             exceptions: excludes.then_some(PARTNER).into_iter().collect(),
             history,
             map_version,

@@ -8,14 +8,19 @@ mod other_date;
 
 use std::sync::Arc;
 
-use onsale_domain::Money;
-use onsale_domain::after_sale::{Creditor, Rebooking, TradeIn};
-use onsale_domain::command::{CounterCart, CounterExchange, CounterRefund, HoldLine, RebookStep, RefundTerms, Service};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::till::{Method, Tender};
-use onsale_domain::vault::Envelope;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection;
+use onsale_domain::box_office::{CounterRefund, RefundTerms};
+use onsale_domain::command::Service;
+use onsale_domain::exchanges::make_deal::CounterExchange;
+use onsale_domain::exchanges::{RebookStep, Rebooking, TradeIn};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::money::Creditor;
+use onsale_domain::orders::till::{Method, Tender};
+use onsale_domain::orders::vault::Envelope;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, charge};
 

@@ -4,13 +4,13 @@ mod marketing;
 
 use std::sync::Arc;
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::outcome::Outcome;
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
-use onsale_domain::command::{Correction, Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::organiser::customers::{FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
-use onsale_domain::organiser::{Organiser, Query as _};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::stored::Stored as _;
+use onsale_domain::command::{Request, Service};
+use onsale_domain::customers::{Correction, FindCustomers, FindEvents, GetChecksums, Key, Lookup, updates};
+use onsale_domain::sale::organiser::{Organiser, Query as _};
 
 use crate::policy::shop::{START_MS, Shop};
 use crate::policy::vault::envelope;
@@ -36,7 +36,7 @@ impl Host {
             command: command.into(),
         };
         let outcome = self.0.apply(START_MS, &request, &mut Vec::new());
-        assert!(onsale_domain::invariants::check(&self.0).is_empty());
+        assert!(onsale_domain::sale::invariants::check(&self.0).is_empty());
         assert_eq!(Organiser::from_bytes(&self.state().to_bytes()).as_ref(), Some(self.state()));
         matches!(outcome, Outcome::Done(_))
     }

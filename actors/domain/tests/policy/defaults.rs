@@ -3,8 +3,8 @@
 use std::sync::Arc;
 
 use onsale_domain::command::Service;
-use onsale_domain::options::EventOptions;
-use onsale_domain::policy::{Policy, RefundTier};
+use onsale_domain::event::options::EventOptions;
+use onsale_domain::event::policy::{Policy, RefundTier};
 use onsale_prices::policy::{DefaultEmail, PolicyContext, PolicyDefaults, RefundEnd, read, refunds_until_end};
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, context};
@@ -149,9 +149,9 @@ fn group_tickets_cannot_be_returned_unless_that_is_chosen() {
 
 #[test]
 fn scheduled_sale_waits_for_its_prices_unless_partners_set_them() {
+    use onsale_core::rejection::Phase;
+    use onsale_core::venue::{SectionPlan, Venue};
     use onsale_domain::command::Command;
-    use onsale_domain::rejection::Phase;
-    use onsale_domain::venue::{SectionPlan, Venue};
 
     for (text, phase) in [("transfer = 'gift'", Phase::Announced), ("open_without_prices = true", Phase::Open)] {
         let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
@@ -164,11 +164,14 @@ fn scheduled_sale_waits_for_its_prices_unless_partners_set_them() {
         };
         let (policy, options) = parse(text, safe()).unwrap();
         phase_after(1, Service::for_policy(Arc::new(policy), options).into());
-        let schedule =
-            onsale_domain::schedule::Schedule { sale_opens_at_ms: Some(START_MS - DAY_MS + 10), ..Default::default() };
+        let schedule = onsale_domain::event::schedule::Schedule {
+            sale_opens_at_ms: Some(START_MS - DAY_MS + 10),
+            ..Default::default()
+        };
         assert_eq!(phase_after(2, Service::SetSchedule { schedule }.into()), Phase::Announced);
         assert_eq!(phase_after(20, Command::ExpireHolds), phase);
-        let prices = onsale_domain::PriceList { list: onsale_domain::price::List::plain(&[10]), source: String::new() };
+        let prices =
+            onsale_core::orders::PriceList { list: onsale_core::price::List::plain(&[10]), source: String::new() };
         assert_eq!(phase_after(30, Command::SetPrices(Arc::new(prices))), Phase::Open);
     }
 }

@@ -5,10 +5,11 @@
 //! one. The sender reports its results with `RecordAttempts`, staff correct or dismiss failures with `ResolveMessages`,
 //! and `RewindPost` redelivers from an index.
 
-use onsale_domain::after_sale::{OutboxCursor, UndeliveredMessage};
+use onsale_core::ids::OrderId;
+use onsale_domain::command::Command;
 use onsale_domain::command::Service::*;
-use onsale_domain::command::{Attempts, Command, Resolution};
-use onsale_domain::ids::OrderId;
+use onsale_domain::orders::outbox::{Attempts, OutboxCursor, UndeliveredMessage};
+use onsale_domain::tickets::Resolution;
 
 use crate::policy::shop::{NEWEST_LEVEL, Shop};
 use crate::policy::vault::envelope;

@@ -2,9 +2,10 @@
 //!
 //! An `EntryViolation` is the reason why a scan is refused. `NoRule` means that no rule covers the ticket.
 
-use onsale_domain::check_in::{EntryViolation, Scan, TicketClass};
+use onsale_core::check_in::{EntryViolation, Scan, TicketClass};
+use onsale_core::features::Feature;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::Service;
-use onsale_domain::{Feature, TicketNumber};
 use serde_json::Value;
 
 use crate::policy::shop::{DAY_MS, PRICES, START_MS, Shop, parse_policy, parse_time};

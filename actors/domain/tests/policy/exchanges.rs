@@ -8,14 +8,15 @@ mod walk;
 
 use std::sync::Arc;
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, MakeDeal, Payer, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::inventory::Slot;
-use onsale_domain::ledger::Account;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::inventory::Slot;
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::money::ledger::Account;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, START_MS, Shop, charge, parse_policy};
 
@@ -105,7 +106,7 @@ fn limit_rules(shop: &mut Shop, sections: &[&[u16]]) {
     let mut list = shop.sale.price_list().unwrap().1.list.clone();
     list.terms = list.terms.for_event(|at, _| (sections.get(at).map_or(vec![], |it| it.to_vec()), false));
     let source = "by section".into();
-    shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
+    shop.run(Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source })));
 }
 
 /// Returns what one more ticket would cost with the code `X`, which shows whether the code has a use left.
@@ -282,7 +283,7 @@ fn an_exchange_into_a_section_whose_entry_has_ended_is_refused() {
 
 #[test]
 fn exchange_for_named_seats_costs_no_more_than_a_new_purchase() {
-    let old_level = onsale_domain::Feature::ExchangeAtPublicPrice.level() - 1;
+    let old_level = onsale_core::features::Feature::ExchangeAtPublicPrice.level() - 1;
     for (level, total) in [(old_level, 20_000), (NEWEST_LEVEL, 15_000)] {
         let mut shop = open(level, "kind = 'percent', off = 25, from = '2026-08-01T00:00:00Z'", EXCHANGE);
         let order = shop.buy(1, "");

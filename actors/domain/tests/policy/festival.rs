@@ -5,13 +5,13 @@
 //! and returns cents. A pass occupies one place in its own section, and one in each day that it includes. An add-on
 //! (`addition`), such as camping, is sold only with a suitable ticket.
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::{ChannelId, OrderId, VisitorId};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::stored::Stored as _;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{ChannelId, OrderId, VisitorId};
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::rejection::Rejection::*;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::stored::Stored as _;
 
 use crate::policy::shop::DAY_MS;
 use crate::policy::test_event::{BasketItem, TestEvent, at, file};
@@ -246,7 +246,7 @@ fn inventory_encoding_is_stable() {
         let policy = policy.replace("\ntimes = [\"06:24\"", "\n# ");
         let now = released(SPRING);
         let event = TestEvent::new(name, &plan, &policy, SaleRules::default(), &now);
-        onsale_domain::after_sale::hash_key(event.sale.inventory().to_bytes()) as u32
+        onsale_core::digest::hash_key(event.sale.inventory().to_bytes()) as u32
     });
     assert_eq!(hashes, [2_190_311_844, 960_516_036, 2_781_292_123]);
 }

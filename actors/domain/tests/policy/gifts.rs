@@ -1,11 +1,11 @@
 //! Tests gifts that are offered, accepted, recalled and given back.
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::ticket_numbers::NumberEnding;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop};
@@ -81,7 +81,7 @@ fn pending_gift_is_refunded_to_its_giver_and_its_invitee_gets_no_code() {
 #[test]
 fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
     for is_erased in [false, true] {
-        let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
+        let (mut shop, order) = bought(onsale_core::features::Feature::OrderDetails.level());
         let paid = shop.sale.payment(order).unwrap().money.amount;
         shop.run(Service::SendTicket { order, place: 0, holder: None, recipient: email("Bob") });
         shop.sale.raise_level(NEWEST_LEVEL);
@@ -100,7 +100,7 @@ fn released_gift_keeps_its_refund_even_if_its_recipient_is_erased() {
 
 #[test]
 fn only_gifts_after_the_upgrade_change_the_number() {
-    let (mut shop, order) = bought(onsale_domain::Feature::OrderDetails.level());
+    let (mut shop, order) = bought(onsale_core::features::Feature::OrderDetails.level());
     shop.run(Service::SendTicket { order, place: 0, holder: None, recipient: email("Bob") });
     assert_eq!(shop.sale.number_generation(FIRST), 0);
     let before = shop.sale.export();
@@ -110,7 +110,7 @@ fn only_gifts_after_the_upgrade_change_the_number() {
     assert_eq!((generation(&shop), shop.sale.number_generation(FIRST)), (1, 0));
 
     for recorded in [&before, &after] {
-        let mut merged = onsale_domain::Sale::restore(onsale_domain::state::SaleState {
+        let mut merged = onsale_domain::Sale::restore(onsale_domain::sale::state::SaleState {
             extensions: Default::default(),
             ..after.clone()
         })
@@ -150,7 +150,7 @@ fn ticket_is_never_both_a_gift_and_a_resale_offer() {
 
 #[test]
 fn resale_offer_that_an_earlier_release_made_beside_a_gift_cannot_be_bought() {
-    let (mut shop, order) = resellable(onsale_domain::Feature::GiftOrResale.level() - 1);
+    let (mut shop, order) = resellable(onsale_core::features::Feature::GiftOrResale.level() - 1);
     let gift = offer(&mut shop, order, "Bob");
     shop.run(Service::OfferTicket { order, place: 0, price: Some(5_000) });
     shop.sale.raise_level(NEWEST_LEVEL);
@@ -192,7 +192,7 @@ fn order_that_is_reinstated_after_the_upgrade_keeps_its_public_number() {
     let (mut shop, order) = bought(4);
     shop.run(Command::SetTicketSecret { secret: [1; 32] });
     let recorded = shop.sale.export();
-    let merged = onsale_domain::state::SaleState { level: NEWEST_LEVEL, ..recorded.clone() };
+    let merged = onsale_domain::sale::state::SaleState { level: NEWEST_LEVEL, ..recorded.clone() };
     let mut merged = onsale_domain::Sale::restore(merged).unwrap();
     assert_ne!(merged.number_ending(FIRST), public(0));
     merged.reinstate_kept_numbers(&recorded, &[order].into());

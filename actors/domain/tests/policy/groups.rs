@@ -5,11 +5,14 @@
 //! *sweep* is the background pass over the orders that issues the refunds and notices that are due. `TakeBack` is a
 //! refund by staff, regardless of the policy.
 
-use onsale_domain::after_sale::{Deal, GroupStage};
-use onsale_domain::command::{PaymentReference, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection::{self, *};
-use onsale_domain::rules::SaleRules;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Deal;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::rules::SaleRules;
+use onsale_domain::command::Service;
+use onsale_domain::orders::GroupStage;
 
 use crate::policy::festival::festival;
 use crate::policy::shop::{DAY_MS, PARTNER};

@@ -7,14 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::ticket::TicketNumber;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
+use onsale_domain::Sale;
+use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::administration::plan::reseating::{Assignment, Obstacle, Party, TicketMoves};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{OrderId, SeatRef};
-use onsale_domain::plan::PlanRevision;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::reseating::{Assignment, Obstacle, Party, TicketMoves};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
-use onsale_domain::{Sale, TicketNumber};
 
 use crate::policy::shop::{DAY_MS, PARTNER, Rng, charge, parse_time};
 use crate::policy::test_event::BasketItem::{Best, Seats, Standing};
@@ -53,7 +54,7 @@ fn event_in(hall: &str) -> TestEvent {
 }
 
 fn revision(event: &TestEvent, hall: &str, mut moves: TicketMoves) -> PlanRevision {
-    let mut venue = onsale_domain::venue::Venue::clone(event.sale.venue());
+    let mut venue = onsale_core::venue::Venue::clone(event.sale.venue());
     let retired_sections = Vec::from_iter((0..venue.sections.len() as u16).filter(|it| *it != CAMPING));
     for index in &retired_sections {
         if let SectionPlan::General { capacity, .. } = &mut venue.sections[usize::from(*index)] {
@@ -189,7 +190,7 @@ fn discount_for_an_old_section_survives_a_later_return() {
     let names = &["A", "B", "C"];
     let layout = onsale_prices::Event { categories: names, sections: names, starts_at_ms: None };
     let (list, _) = onsale_prices::PriceList::read(text, parse_time).unwrap().for_event(&layout, &[None, None, None]);
-    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() })));
+    event.run(Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source: String::new() })));
     let order = event.buy(&[Standing(1, 2)]).unwrap();
     move_to(&mut event, "bb", TicketMoves::default()).unwrap();
     event.now_ms += 2 * DAY_MS;

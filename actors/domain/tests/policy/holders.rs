@@ -1,13 +1,15 @@
 //! Tests who holds an event's money, and who pays its refunds. A ticket costs 100.00, and amounts are in cents.
 
-use onsale_domain::after_sale::Creditor;
-use onsale_domain::command::{Command, CounterRefund, RefundTerms, Service, Transfer};
-use onsale_domain::ids::{OrderId, PartnerId};
-use onsale_domain::ledger::Account;
-use onsale_domain::ledger::holders::{Holding, PlatformFee};
-use onsale_domain::price::ShortString;
-use onsale_domain::till::Tender;
-use onsale_domain::{Dispute, DisputeStage, Money, Payment};
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::orders::{Dispute, DisputeStage, Money, Payment};
+use onsale_core::price::ShortString;
+use onsale_domain::box_office::{CounterRefund, RefundTerms};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::money::Creditor;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::money::ledger::holders::{Holding, PlatformFee};
+use onsale_domain::orders::till::Tender;
+use onsale_domain::payments::slow::Transfer;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, charge};
 
@@ -164,7 +166,7 @@ fn reseller_is_asked_only_for_the_refunds_that_the_ledger_credits_to_it() {
 
 #[test]
 fn period_that_was_closed_before_organisers_kept_their_tax_does_not_change() {
-    let mut shop = Shop::at_level(onsale_domain::Feature::OrganiserTax.level() - 1, PRICES, "");
+    let mut shop = Shop::at_level(onsale_core::features::Feature::OrganiserTax.level() - 1, PRICES, "");
     let close = |shop: &mut Shop| {
         shop.now_ms += 1;
         shop.run(Service::ClosePeriod { until_ms: 0 });

@@ -1,11 +1,11 @@
 //! Tests house seats: seats that are blocked for a purpose, and that only staff can sell.
 
-use onsale_domain::after_sale::OCCUPIED;
+use onsale_core::ids::{HoldId, SeatRef};
+use onsale_core::price::{ShortString, TicketChoice};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::OCCUPIED;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, SeatRef};
-use onsale_domain::price::{ShortString, TicketChoice};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
 
 use crate::policy::counter;
 use crate::policy::test_event::{BasketItem, TestEvent};

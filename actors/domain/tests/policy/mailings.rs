@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::OrderId;
+use onsale_core::rules::SaleRules;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::OrderId;
-use onsale_domain::options::EventOptions;
-use onsale_domain::organiser::mailings::Filter;
-use onsale_domain::rules::SaleRules;
+use onsale_domain::customers::mailings::Filter;
+use onsale_domain::event::options::EventOptions;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{DAY_MS, Shop};

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use onsale_domain::rejection::Rejection;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::promotions::memberships::{Card, CardChange, CardStatus, Member, MembershipChange, Plan, Term};
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, Shop, charge, parse_time};
 use crate::policy::vault::envelope;
@@ -23,7 +24,7 @@ fn set_months(shop: &mut Shop, months: u16) {
         class: club(),
         term: Term::FromPurchase { months },
         tickets_per_event: 2,
-        needs_place: shop.sale.has(onsale_domain::Feature::CardPlaces),
+        needs_place: shop.sale.has(onsale_core::features::Feature::CardPlaces),
         entry: None,
         offsets: Vec::new(),
     });

@@ -3,8 +3,8 @@
 //!
 //! `cargo test --workspace policy::month -- --nocapture` prints the comparison.
 
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -3,8 +3,8 @@
 //! `TestEvent` is the fixture: `standing` makes a general-admission basket item, `left` counts a section's available
 //! tickets, and `enters` scans an order's nth ticket at a door.
 
-use onsale_domain::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
-use onsale_domain::rules::SaleRules;
+use onsale_core::rejection::Rejection::{RulesInvalid, SectionNotOnSale};
+use onsale_core::rules::SaleRules;
 
 use crate::policy::test_event::{TestEvent, at, file};
 
@@ -105,9 +105,9 @@ fn name_of_a_timed_product_stands_for_its_slots_except_in_entry_rules() {
 
 #[test]
 fn membership_card_takes_a_place_of_the_current_slot() {
+    use onsale_core::rejection::Rejection::SoldOut;
     use onsale_domain::command::Service;
-    use onsale_domain::memberships::Visit;
-    use onsale_domain::rejection::Rejection::SoldOut;
+    use onsale_domain::promotions::memberships::Visit;
 
     let mut event = TestEvent::new(
         "museum",

@@ -8,17 +8,22 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, HoldLine, MakeDeal, Payer, PlaceHold, Request, Service, Transfer};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId};
-use onsale_domain::inventory::Slot;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::price::{PriceLocation, PurchaseOptions};
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::QuoteQuery;
-use onsale_domain::waiting_room::{LaneRules, Plan, shuffle::Seed};
-use onsale_domain::{Dispute, DisputeStage, Sale, TicketNumber};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SaleId};
+use onsale_core::inventory::Slot;
+use onsale_core::orders::{Deal, Dispute, DisputeStage};
+use onsale_core::outcome::SeatRun;
+use onsale_core::price::{PriceLocation, PurchaseOptions};
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_core::ticket::TicketNumber;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::event::QuoteQuery;
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::payments::slow::Transfer;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, Shop, charge, parse_policy};
 
@@ -92,7 +97,7 @@ impl Case {
             "a day later" => policy.starts_at_ms = now_ms - DAY_MS,
             "before window" | "after window" => {
                 let at = |name: &str, at_ms: u64| (situation == name).then_some(at_ms);
-                let schedule = onsale_domain::schedule::Schedule {
+                let schedule = onsale_domain::event::schedule::Schedule {
                     starts_at_ms: Some(policy.starts_at_ms),
                     sale_opens_at_ms: at("before window", now_ms + DAY_MS),
                     sale_closes_at_ms: at("after window", now_ms),
@@ -296,7 +301,7 @@ fn a_change_of_prices_cannot_bypass_the_entry_rules() {
         let (_, current) = case.shop.sale.price_list().unwrap();
         let mut list = current.list.clone();
         list.types[0].id = kind.into();
-        let command = Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() }));
+        let command = Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source: String::new() }));
         case.shop.run(command);
         assert_eq!(case.clone().attempt("hold"), outcome);
         // The earlier hold is for an adult ticket, a type that the list no longer has.
@@ -339,7 +344,7 @@ fn nothing_is_sold_if_all_entry_rules_miss_the_event() {
     ] {
         let mut case = Case::new(NEWEST_LEVEL, "open");
         let starts_at_ms = case.shop.sale.event_starts_ms();
-        let schedule = onsale_domain::schedule::Schedule {
+        let schedule = onsale_domain::event::schedule::Schedule {
             starts_at_ms,
             ends_at_ms: starts_at_ms.map(|at_ms| at_ms + DAY_MS / 12),
             ..Default::default()

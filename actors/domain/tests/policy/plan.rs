@@ -2,15 +2,16 @@
 
 use std::sync::Arc;
 
+use onsale_core::check_in::Reason;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::rules::SaleRules;
+use onsale_core::stored::Stored as _;
+use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
-use onsale_domain::check_in::Reason;
+use onsale_domain::administration::plan::{NewPolicy, NewPrices, PlanRevision};
 use onsale_domain::command::Service;
-use onsale_domain::plan::{NewPolicy, NewPrices, PlanRevision, SectionStatus};
-use onsale_domain::policy::Policy;
-use onsale_domain::rejection::Rejection::*;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::venue::SectionPlan;
+use onsale_domain::event::policy::Policy;
+use onsale_domain::event::sections::SectionStatus;
 
 use crate::policy::festival::festival;
 use crate::policy::railway::train;
@@ -121,7 +122,7 @@ fn closed_section_honours_its_holds_and_can_be_reopened() {
     }
 }
 
-fn sections_of(event: &TestEvent, order: onsale_domain::ids::OrderId) -> Vec<u16> {
+fn sections_of(event: &TestEvent, order: onsale_core::ids::OrderId) -> Vec<u16> {
     let tickets = event.sale.tickets(order).unwrap_or_default();
     tickets.iter().map(|it| it.place.section).collect()
 }
@@ -164,7 +165,7 @@ fn kept_pass_is_notified_once_of_each_cancelled_day() {
     for (day, notices, days) in [("Sunday", 1, 1), ("Sunday", 1, 1), ("Saturday", 2, 2), ("Friday", 2, 0)] {
         event.run(set(event.section(day), SectionStatus::Cancelled, true));
         let outbox = event.sale.export().after_sale.unwrap().outbox;
-        let sent = outbox.iter().filter(|it| it.topic == onsale_domain::after_sale::OutboxTopic::PassShortened);
+        let sent = outbox.iter().filter(|it| it.topic == onsale_domain::orders::outbox::OutboxTopic::PassShortened);
         assert_eq!(Vec::from_iter(sent.map(|it| it.subject)), vec![1; notices]);
         assert_eq!(event.sale.cancelled_days(event.section("Weekend")).count(), days);
         assert!(event.sale.closed_sections().any(|it| it == event.section(day)));

@@ -8,11 +8,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, Service, Transfer};
-use onsale_domain::ids::OrderId;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Dispute, DisputeStage, Money};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{Deal, Dispute, DisputeStage, Money};
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::payments::slow::Transfer;
 
 use crate::policy::shop::{DAY_MS, PARTNER, Shop, charge};
 

@@ -8,13 +8,13 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::{BuyerId, ChannelId};
+use onsale_core::orders::Deal;
+use onsale_core::price::{PriceLocation, PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::ids::{BuyerId, ChannelId};
-use onsale_domain::price::{PriceLocation, PurchaseOptions, ShortString, TicketChoice};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::QuoteQuery;
+use onsale_domain::event::QuoteQuery;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, Shop, parse_time};
 use crate::policy::test_event::{TestEvent, at};
@@ -42,7 +42,7 @@ fn orders_keep_their_arithmetic_across_the_upgrade() {
     shop.sale.raise_level(NEWEST_LEVEL);
     let between = shop.buy(5, "");
     let list = onsale_prices::PriceList::read(&source, parse_time).unwrap().list;
-    let set = Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source }));
+    let set = Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source }));
     assert_eq!(set.level(), 3);
     shop.run(set);
     let orders = [before, between, shop.buy(5, "")];
@@ -113,7 +113,7 @@ rule = {{ id = 'half', kind = 'percent', off = 50, {conditions} }}"
     let parsed = onsale_prices::PriceList::read(&source, parse_time).unwrap();
     let slots = onsale_prices::SlotStart::from_names(EXHIBITION.sections);
     let list = parsed.for_event(&EXHIBITION, &slots).0;
-    event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
+    event.run(Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source })));
     (event, parsed)
 }
 

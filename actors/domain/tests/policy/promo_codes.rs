@@ -7,14 +7,16 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::{PurchaseOptions, ShortString, Skip, TicketChoice};
-use onsale_domain::promo_codes::{CodeState, Target, TargetKind};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Feature, PriceList, TicketNumber};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId};
+use onsale_core::orders::{Deal, PriceList};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::price::{PurchaseOptions, ShortString, Skip, TicketChoice};
+use onsale_core::promo_codes::{CodeState, Target, TargetKind};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::command::{Command, Service};
 
 use super::shop::{DAY_MS, NEWEST_LEVEL, PRICES, Shop, parse_time};
 

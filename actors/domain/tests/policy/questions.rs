@@ -2,11 +2,11 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::vault::Envelope;
+use onsale_domain::orders::vault::Envelope;
 
 use crate::policy::contacts::email;
 use crate::policy::shop::{Shop, charge, parse_policy};

@@ -12,15 +12,16 @@ mod other_date;
 
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
+use onsale_core::ids::VisitorId;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan, QueueState, Status, merkle, shuffle};
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::VisitorId;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::vault::Envelope;
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::waiting_room::shuffle::{self, Seed};
-use onsale_domain::waiting_room::{LaneRules, Plan, QueueState, Status, merkle};
-use onsale_domain::{Feature, Sale};
+use onsale_domain::orders::vault::Envelope;
 
 use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, Shop};

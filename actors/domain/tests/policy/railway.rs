@@ -3,11 +3,11 @@
 //! `BasketItem::Seats` takes a section and a range of seats, `Best` asks for the best adjacent seats, and `Split` lets
 //! a party sit apart. A *batch* limits the sale of some sections by channel or count. Fares are in units of 600 cents.
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::orders::Deal;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection::*;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection::*;
-use onsale_domain::rules::SaleRules;
 
 use crate::policy::test_event::{BasketItem, TestEvent, file};
 
@@ -29,7 +29,7 @@ fn travel(
     event: &mut TestEvent,
     (from, to): (usize, usize),
     item: BasketItem,
-) -> Result<Vec<SeatRun>, onsale_domain::rejection::Rejection> {
+) -> Result<Vec<SeatRun>, onsale_core::rejection::Rejection> {
     event.trip = Some((STOPS[from], STOPS[to]));
     let order = event.buy(&[item])?;
     Ok(event.sale.order(order).unwrap().seats.as_slice().to_vec())

@@ -1,12 +1,12 @@
 //! Tests the referral codes of holds, and their report. A ticket costs 110.00 with its fee, and 100.00 without fee and tax.
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::exchange::queries::EventQuery as _;
-use onsale_domain::ids::{OrderId, PartnerId};
-use onsale_domain::ledger::Account;
-use onsale_domain::referrals::report::{ReferredSales, SumReferrals};
-use onsale_domain::rejection::Rejection;
+use onsale_domain::event::queries::EventQuery as _;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::money::referrals::report::{ReferredSales, SumReferrals};
 
 use crate::policy::shop::{Shop, parse_policy};
 

@@ -1,9 +1,11 @@
 //! Tests that standing places are kept for the holders of last season's tickets.
 
-use onsale_domain::command::{Command, CounterCart, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::renewal::{Offer, Period};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::packages::seasons::renewal::{Offer, Period};
 
 use crate::policy::shop::{DAY_MS, Shop};
 
@@ -51,7 +53,7 @@ fn lease_takes_no_kept_standing_place() {
     let period = Period { previous: "2025".into(), until_ms: shop.now_ms + DAY_MS, secret: 7 };
     let places = vec![(SeatRef { section: 0, seat: 0 }, String::new()); 399];
     shop.run(Service::OfferRenewals { period, offers: vec![Offer { order: OrderId(901), places }] });
-    let seats = vec![onsale_domain::outcome::SeatRun { section: 0, first: 0, count: 2 }];
+    let seats = vec![onsale_core::outcome::SeatRun { section: 0, first: 0, count: 2 }];
     let lease = Service::LeaseSeats { order: OrderId(shop.next_id()), seats, until_ms: shop.now_ms + DAY_MS };
     assert!(matches!(shop.apply(lease), Err(Rejection::SoldOut { free: 1, .. })));
 }

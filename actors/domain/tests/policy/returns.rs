@@ -10,12 +10,13 @@
 //! which sells them offline and reports its sales later. A *sweep* is the background pass over the orders that issues
 //! the refunds and notices that are due.
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::{Anomaly, Deal, OutboxTopic};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection::*;
+use onsale_domain::orders::outbox::{Anomaly, OutboxTopic};
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop, charge};
 use crate::policy::vault::{envelope, named};
@@ -112,7 +113,7 @@ fn exchange_keeps_the_holder_and_cannot_bypass_the_buyer_limit() {
         by_staff: false,
     };
     shop.run(name(old, "Buyer"));
-    shop.run(Command::SetRules(Box::new(onsale_domain::rules::SaleRules {
+    shop.run(Command::SetRules(Box::new(onsale_core::rules::SaleRules {
         buyer_limit: 1,
         ..shop.sale.rules().clone()
     })));
@@ -214,7 +215,8 @@ fn lost_partial_dispute_refunds_only_the_remainder() {
         if is_returned_first {
             shop.refund(order, &[]).unwrap();
         }
-        let dispute = onsale_domain::Dispute { stage: onsale_domain::DisputeStage::Lost, amount: 3_000, fee: 0 };
+        let dispute =
+            onsale_core::orders::Dispute { stage: onsale_core::orders::DisputeStage::Lost, amount: 3_000, fee: 0 };
         shop.run(Service::RecordDispute { order, charge: *charge(), dispute });
         assert_eq!(shop.owed(order), 8_000);
     }
@@ -229,7 +231,7 @@ fn reissuing_a_scanned_ticket_keeps_it_used() {
         shop.now_ms += 1;
         shop.run(Command::ReissueTicket { order, place: 0 });
         shop.now_ms += DAY_MS;
-        let scan = onsale_domain::check_in::Scan { at_ms, is_offline: true, ..Default::default() };
+        let scan = onsale_core::check_in::Scan { at_ms, is_offline: true, ..Default::default() };
         shop.run(Service::RecordScan { ticket: FIRST, generation: 0, scan });
         assert_eq!(shop.refund(order, &[]) == Err(TicketUsed), is_used);
     }
@@ -243,7 +245,7 @@ fn unmatched_payment_does_not_fund_a_partners_refund() {
     shop.run(Command::RecordCharge {
         order,
         charge: charge(),
-        money: onsale_domain::Money::new("EUR", 1),
+        money: onsale_core::orders::Money::new("EUR", 1),
         is_open: false,
     });
     shop.refund(order, &[]).unwrap();

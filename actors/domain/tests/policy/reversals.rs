@@ -11,14 +11,17 @@ mod partial_disputes;
 mod till;
 mod walk;
 
-use onsale_domain::after_sale::{Creditor, Deal};
-use onsale_domain::check_in::Scan;
-use onsale_domain::command::{Command, Service, Transfer};
-use onsale_domain::ids::OrderId;
-use onsale_domain::ledger::Account;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection::{self, *};
-use onsale_domain::{Dispute, DisputeStage, TicketNumber};
+use onsale_core::check_in::Scan;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{Deal, Dispute, DisputeStage};
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::money::Creditor;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::payments::slow::Transfer;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, PRICES, START_MS, Shop, charge};
 use crate::policy::test_event::{BasketItem, TestEvent, at};

@@ -2,16 +2,18 @@
 
 use std::sync::Arc;
 
+use onsale_core::check_in::EntryRule;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey};
+use onsale_core::rejection::Phase;
+use onsale_core::rejection::Rejection::EntryEnded;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::check_in::EntryRule;
-use onsale_domain::command::{CategoryChoice, Command, CounterCart, HoldLine, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey};
-use onsale_domain::policy::Policy;
-use onsale_domain::rejection::Phase;
-use onsale_domain::rejection::Rejection::EntryEnded;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::schedule::Schedule;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::event::policy::Policy;
+use onsale_domain::event::schedule::Schedule;
+use onsale_domain::holds::cart::CounterCart;
 
 use crate::policy::shop::{DAY_MS, NEWEST_LEVEL, PARTNER, START_MS, Shop, parse_policy, parse_time};
 use crate::policy::test_event::TestEvent;

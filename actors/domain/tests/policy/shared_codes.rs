@@ -6,15 +6,18 @@ mod theatre;
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{ChangeHold, Command, CounterCart, HoldLine, Service};
-use onsale_domain::ids::HoldId;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::promo_codes::{Target, TargetKind};
-use onsale_domain::rejection::Rejection;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::HoldId;
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRun;
+use onsale_core::promo_codes::{Target, TargetKind};
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::holds::ChangeHold;
+use onsale_domain::holds::cart::CounterCart;
+use theatre::{LIST, ORGANISER, Theatre, options, place};
 
 use super::shop::DAY_MS;
-use theatre::{LIST, ORGANISER, Theatre, options, place};
 
 fn single_use() -> Theatre {
     Theatre::sharing("half", |terms| terms.uses_per_code = Some(1))

@@ -4,15 +4,20 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::{Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::{PurchaseOptions, ShortString};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::{ChargeName, Feature, Sale, invariants};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::orders::{ChargeName, Deal};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::sale::invariants;
 use onsale_prices::policy::PolicyContext;
 
 /// The log level of a new cluster.
@@ -34,7 +39,7 @@ rule = [
 ]
 "#;
 
-pub fn parse_policy(policy: &str) -> Result<onsale_domain::policy::Policy, onsale_prices::ParseErrors> {
+pub fn parse_policy(policy: &str) -> Result<onsale_domain::event::policy::Policy, onsale_prices::ParseErrors> {
     onsale_prices::policy::read(policy, &context(), &[], parse_time).map(|(policy, ..)| policy)
 }
 
@@ -96,7 +101,10 @@ impl Shop {
         let mut shop = Shop { sale, now_ms: START_MS - 60 * DAY_MS, last_id: 0 };
         let mut parsed = onsale_prices::PriceList::read(prices, parse_time).unwrap();
         parsed.allow_corrected(shop.sale.has(Feature::CorrectedPrices));
-        shop.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list: parsed.list, source: String::new() })));
+        shop.run(Command::SetPrices(Arc::new(onsale_core::orders::PriceList {
+            list: parsed.list,
+            source: String::new(),
+        })));
         shop.run(Command::OpenSale);
         shop.set_policy(policy);
         shop

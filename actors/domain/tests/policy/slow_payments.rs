@@ -8,13 +8,16 @@ mod bank_book;
 mod changes;
 mod invoices;
 
-use onsale_domain::after_sale::SlowPaymentStage::{self, *};
-use onsale_domain::after_sale::{Deal, OutboxTopic};
-use onsale_domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Charge, ChargeName, Money, Payment, PaymentNote};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_core::orders::{Charge, ChargeName, Deal, Money, Payment};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::orders::outbox::SlowPaymentStage::*;
+use onsale_domain::orders::outbox::{OutboxTopic, SlowPaymentStage};
+use onsale_domain::payments::PaymentNote;
 
 use crate::policy::contacts::{email, guest_messages};
 use crate::policy::shop::{DAY_MS, PRICES, Rng, START_MS, Shop, charge, parse_policy};
@@ -71,9 +74,9 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
     shop.run(crate::policy::plan::cancel(0));
     assert!(shop.sale.hold(hold).is_none());
     let last = shop.sale.outbox_entry(shop.sale.outbox_len() - 1).unwrap();
-    let stage = onsale_domain::after_sale::SlowPaymentStage::Cancelled;
+    let stage = onsale_domain::orders::outbox::SlowPaymentStage::Cancelled;
     let order = order.0.to_be_bytes();
-    let topic = onsale_domain::after_sale::OutboxTopic::SlowPayment { order, stage };
+    let topic = onsale_domain::orders::outbox::OutboxTopic::SlowPayment { order, stage };
     assert_eq!(last.topic, topic);
 }
 
@@ -81,7 +84,7 @@ fn cancelled_section_ends_the_wait_for_a_transfer() {
 fn practice_transfer_shows_no_real_account() {
     let (shop, _, order) = checkout(POLICY, TRANSFER);
     let shown = shop.sale.account_to_pay(payment(&shop, order).transfer().unwrap());
-    assert_ne!(onsale_domain::mod_97(&shown.iban), Some(1));
+    assert_ne!(onsale_core::orders::mod_97(&shown.iban), Some(1));
 }
 
 #[test]
@@ -269,7 +272,7 @@ fn transfer_that_is_paid_in_part_cannot_be_abandoned() {
 fn voucher_is_reserved_while_the_rest_is_awaited() {
     for is_paid in [true, false] {
         let (mut shop, deal) = (Shop::new(POLICY), Deal::Voucher { key: 7 });
-        let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+        let transfer = onsale_domain::payments::slow::Transfer::VoucherSold { key: 7, provider: None };
         shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
         let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
         let payer = Payer::Provider { provider: short_string(TRANSFER) };

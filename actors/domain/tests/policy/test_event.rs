@@ -4,18 +4,20 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::check_in::Scan;
-use onsale_domain::command::{
-    CategoryChoice, Command, HoldLine, MakeDeal, Payer, PaymentReference, PlaceHold, Request, Service,
-};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
-use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
-use onsale_domain::policy::Policy;
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::{Sale, invariants};
+use onsale_core::check_in::Scan;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, SeatRef};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::event::policy::Policy;
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::sale::invariants;
 use onsale_prices::policy::PolicyContext;
 
 use crate::policy::shop::{NEWEST_LEVEL, PARTNER, parse_time};
@@ -97,7 +99,7 @@ impl TestEvent {
             last_id: 0,
         };
         let source = String::new();
-        event.run(Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source })));
+        event.run(Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source })));
         event.set_policy(policy).unwrap();
         event
     }

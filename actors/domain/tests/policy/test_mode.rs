@@ -4,11 +4,11 @@
 //! applies a command that must succeed. `check_out` starts a payment without completing it. `owed` is the refund that
 //! is due to an order's card. `ReopenSale` resets a sale in test mode.
 
+use onsale_core::orders::{ChargeName, Payment};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::{Phase, Rejection};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::schedule::Schedule;
-use onsale_domain::{ChargeName, Payment};
+use onsale_domain::event::schedule::Schedule;
 
 use super::shop::{Shop, charge};
 
@@ -47,7 +47,7 @@ fn test_orders_end_and_their_late_payments_are_refunded() {
 fn sandbox_money_leaves_no_trace_and_buys_no_real_ticket() {
     let pay = |shop: &mut Shop| {
         let provider = ShortString::new(Payment::TEST_PROVIDER).unwrap();
-        let (hold, order) = (shop.hold(0, 1, ""), onsale_domain::ids::OrderId(shop.next_id()));
+        let (hold, order) = (shop.hold(0, 1, ""), onsale_core::ids::OrderId(shop.next_id()));
         shop.apply(Command::StartPayment { hold, order, provider })?;
         let money = shop.sale.payment(order).unwrap().money;
         let charge = Box::new(ChargeName { provider, ..*charge() });

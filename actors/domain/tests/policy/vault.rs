@@ -9,13 +9,13 @@
 
 use std::sync::Arc;
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::hash_key;
-use onsale_domain::check_in::normalize_name;
+use onsale_core::check_in::normalize_name;
+use onsale_core::digest::hash_key;
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Rejection::*;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::Service::{self, *};
-use onsale_domain::ids::OrderId;
-use onsale_domain::rejection::Rejection::*;
-use onsale_domain::vault::{Envelope, Tag, Tags, Terms};
+use onsale_domain::orders::vault::{Envelope, Tag, Tags, Terms};
 
 use crate::policy::shop::{DAY_MS, START_MS, Shop};
 
@@ -217,7 +217,7 @@ fn texts_expire_with_the_contacts_and_those_of_an_erased_buyer_with_the_event() 
 fn visitor_of_a_running_calendar_expires_with_their_own_ticket() {
     use crate::policy::test_event::{TestEvent, at};
 
-    let rules = onsale_domain::rules::SaleRules::default();
+    let rules = onsale_core::rules::SaleRules::default();
     let mut event = TestEvent::example("museum", rules, "2083-02-01T10:00Z").open();
     let orders = ["Entry 2083-03-02 11:00", "Yearly card"].map(|section| {
         let order = event.buy(&[event.standing(section, 1)]).unwrap();

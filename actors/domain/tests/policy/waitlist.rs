@@ -1,13 +1,13 @@
 //! Tests the waiting list that reserves tickets.
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::{BuyerId, HoldId, SeatRef};
+use onsale_core::orders::Deal;
+use onsale_core::price::ShortString;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_core::ticket::TicketNumber;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waitlist::Wanted;
+use onsale_domain::exchanges::waitlist::Wanted;
 
 use crate::policy::railway::train;
 use crate::policy::test_event::{BasketItem, TestEvent, file};
@@ -109,10 +109,10 @@ fn party_that_gives_up_a_transfer_keeps_the_rest_of_its_turn() {
     let [hold, _] = ["Ada", "Bob"].map(|name| join(&mut event, name, 2).unwrap());
     event.run(Command::ReleaseHold { hold: first });
     let turn_ends_ms = event.sale.hold(hold).unwrap().deadline_ms;
-    let order = onsale_domain::ids::OrderId(event.next_id());
-    let provider = ShortString::new(onsale_domain::Payment::BANK_TRANSFER).unwrap();
+    let order = onsale_core::ids::OrderId(event.next_id());
+    let provider = ShortString::new(onsale_core::orders::Payment::BANK_TRANSFER).unwrap();
     event.run(Command::StartPayment { hold, order, provider });
-    event.run(Service::NotePayment { order, provider, note: onsale_domain::PaymentNote::Abandoned });
+    event.run(Service::NotePayment { order, provider, note: onsale_domain::payments::PaymentNote::Abandoned });
     assert_eq!(event.sale.hold(hold).unwrap().deadline_ms, turn_ends_ms);
     event.confirm(hold).unwrap();
 }

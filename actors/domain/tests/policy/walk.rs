@@ -6,16 +6,15 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan};
-
-use onsale_domain::rules::SaleRules;
 use rand::rngs::StdRng;
 use rand::seq::IndexedRandom as _;
 use rand::{RngExt as _, SeedableRng as _};

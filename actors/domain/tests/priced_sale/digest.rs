@@ -3,11 +3,11 @@
 //! A `level` is the version of the log's rules; older levels keep their old results so that old logs replay. The ledger
 //! is part of the after-sale state.
 
-use onsale_domain::Feature;
-use onsale_domain::after_sale::AfterSaleState;
+use onsale_core::features::Feature;
 use onsale_domain::command::Service;
-use onsale_domain::ledger::{Account, Cause, Leg};
-use onsale_domain::vault::Envelope;
+use onsale_domain::money::ledger::{Account, Cause, Leg};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::after_sale::AfterSaleState;
 
 use super::*;
 
@@ -65,7 +65,11 @@ fn ledger_that_differed_before_the_upgrade_changes_the_digest_after_it() {
         |state| state.postings[0].order.0 ^= 1 << 100,
         |state| state.postings.swap(0, 1),
         |state| state.postings.push(state.postings[1].clone()),
-        |state| state.custodians.push(onsale_domain::ledger::Custodian::Provider(ShortString::new("stripe").unwrap())),
+        |state| {
+            state
+                .custodians
+                .push(onsale_domain::money::ledger::Custodian::Provider(ShortString::new("stripe").unwrap()))
+        },
         |state| legs(state)[0].account = Account::Bank,
         |state| legs(state).iter_mut().for_each(|leg| leg.currency = *b"CHF"),
         |state| legs(state).iter_mut().for_each(|leg| leg.amount *= 2),

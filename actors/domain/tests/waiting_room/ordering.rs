@@ -3,13 +3,14 @@
 //! Visitors who join before the opening form the *lobby*, which is shuffled. Each *lane* is a separate queue with a
 //! weighted share of admissions. An admitted visitor gets a *pass* for a limited number of tickets.
 
-use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::rejection::PassFault;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::{Evidence, EvidenceEntry, Mismatch, Seed, leaf, verify};
-use onsale_domain::waiting_room::state::{RoomState, VisitorState};
-use onsale_domain::waiting_room::{
-    Arrival, LANES_MAX, LaneRules, Plan, QueueState, Refusal, TOKEN_TTL_MAX_MS, Token, WaitingRoom, merkle,
+use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_core::rejection::PassFault;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::{Evidence, EvidenceEntry, Mismatch, Seed, leaf, verify};
+use onsale_core::waiting_room::state::RoomState;
+use onsale_core::waiting_room::{
+    Arrival, LANES_MAX, LaneRules, Plan, QueueState, Refusal, TOKEN_TTL_MAX_MS, Token, VisitorState, WaitingRoom,
+    merkle,
 };
 
 pub(super) const LOBBY_MS: u64 = 1_000_000;
@@ -425,8 +426,8 @@ fn edit(state: &mut RoomState, number: usize, change: impl Fn(&mut VisitorState)
 
 #[test]
 fn restore_refuses_an_inconsistent_state() {
-    use onsale_domain::waiting_room::state::RoomError;
-    use onsale_domain::waiting_room::{RoomPhase, VisitorPhase};
+    use onsale_core::waiting_room::state::RoomError;
+    use onsale_core::waiting_room::{RoomPhase, VisitorPhase};
     let state = busy_room().export();
     assert!(WaitingRoom::restore(9, state.clone(), None).is_ok());
     let rejects = |change: &dyn Fn(&mut RoomState), error: RoomError| {
@@ -542,7 +543,7 @@ fn external_token_is_spent_once() {
     let mut duplicated = restored.export();
     duplicated.outside.push(duplicated.outside[0]);
     let error = WaitingRoom::restore(9, duplicated, None).map(|_| ());
-    assert_eq!(error, Err(onsale_domain::waiting_room::state::RoomError::Outside));
+    assert_eq!(error, Err(onsale_core::waiting_room::state::RoomError::Outside));
 }
 
 /// Otherwise it would be unclear which of the two to credit when seats are released.

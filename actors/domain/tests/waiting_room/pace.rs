@@ -11,7 +11,7 @@
 use std::cmp::Reverse;
 use std::collections::{BinaryHeap, VecDeque};
 
-use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_core::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -5,9 +5,9 @@
 //! party's `passed_with` is the number that were left. The `evidence` and `lines` (one per visitor) are what the room
 //! publishes so that anyone can verify its order.
 
-use onsale_domain::ids::{PartnerId, VisitorId};
-use onsale_domain::waiting_room::shuffle::{Mismatch, verify};
-use onsale_domain::waiting_room::{Arrival, QueueState, Refusal, WaitingRoom};
+use onsale_core::ids::{PartnerId, VisitorId};
+use onsale_core::waiting_room::shuffle::{Mismatch, verify};
+use onsale_core::waiting_room::{Arrival, QueueState, Refusal, WaitingRoom};
 
 use crate::waiting_room::ordering::{LOBBY_MS, OPEN_MS, arrival, class_lane, open_lane, room, status};
 

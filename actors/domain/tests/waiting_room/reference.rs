@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::{PartnerId, VisitorId};
-use onsale_domain::waiting_room::shuffle::verify;
-use onsale_domain::waiting_room::{Arrival, Joined, QueueState, WaitingRoom};
+use onsale_core::ids::{PartnerId, VisitorId};
+use onsale_core::waiting_room::shuffle::verify;
+use onsale_core::waiting_room::{Arrival, Joined, QueueState, WaitingRoom};
 use proptest::prelude::*;
 
 use crate::waiting_room::ordering::{

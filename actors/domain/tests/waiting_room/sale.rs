@@ -4,17 +4,21 @@
 //! `visitor_counts().released` is the number of visitors admitted. A *beacon* is a public random value for which the
 //! queue's shuffle can wait. The tests apply `ExpireHolds` to make the sale notice that time has passed.
 
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, SetRoom};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
-use onsale_domain::invariants;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan, QueueState};
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan, QueueState};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_domain::holds::room::SetRoom;
+use onsale_domain::sale::invariants;
 
 const LOBBY_MS: u64 = 1_000_000;
 const OPEN_MS: u64 = 1_600_000;
@@ -188,7 +192,7 @@ fn expired_hold_is_credited_to_a_valid_pass() {
 
 #[test]
 fn visitor_belongs_to_one_partner_at_level_1() {
-    let mut event = TestEvent::at_level(onsale_domain::sale::FIRST_LEVEL);
+    let mut event = TestEvent::at_level(onsale_core::bounds::FIRST_LEVEL);
     event.apply(1, Command::OpenRoom(Box::new(plan()))).unwrap();
     event.now_ms = LOBBY_MS;
     (1..=3).for_each(|visitor| event.join(visitor).unwrap());
@@ -391,7 +395,7 @@ fn changed_hold_needs_the_pass_only_for_additional_tickets() {
         (11, 4, Err(Rejection::PassExpired)),
     ] {
         event.now_ms = OPEN_MS + minutes * MINUTE_MS;
-        let change = onsale_domain::command::ChangeHold {
+        let change = onsale_domain::holds::ChangeHold {
             hold: HoldId(1),
             lines: &[HoldLine::General { section: 0, quantity }],
             seats: &[],

@@ -1,7 +1,7 @@
 //! Encodes the purchase options that follow a hold's lines from log level 2: ticket types, promo codes, a trip and a
 //! maximum total. A *word* is a `ShortString`, encoded as a length byte and its text.
 
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
 
 use super::Malformed;
 use crate::codec::FieldReader;

@@ -3,9 +3,10 @@
 //! A charge's `is_open` says whether the provider may still collect more. A refund has an attempt `number`, and
 //! `is_done` if that attempt succeeded.
 
-use onsale_domain::command::{Command, CommandKind, PaymentReference};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::{ChargeName, Money};
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::{ChargeName, Money};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_domain::command::{Command, CommandKind};
 
 use super::options::{put_word, word};
 use crate::codec::FieldReader;

@@ -2,9 +2,9 @@
 
 use std::ops::RangeInclusive;
 
-use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
-use onsale_domain::waiting_room::Token;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, SeatRef};
+use onsale_core::waiting_room::Token;
 
 use super::{Malformed, OPTIONS_LEVEL, Scratch, decode_seat, decode_ttl, options, put_seat};
 use crate::codec::FieldReader;

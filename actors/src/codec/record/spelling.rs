@@ -5,7 +5,7 @@
 //! *principal*, the person who issued the command, may follow it. Bytes 0-1 of the record are its length, and byte 3
 //! has the flags for both trailers.
 
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
 use onsale_domain::command::Request;
 
 use super::{HAS_NORMALIZATION, HAS_PRINCIPAL, HEADER_LEN, principal, split_principal, with_principal};
@@ -68,8 +68,8 @@ pub fn with_normalized_request(record: &[u8], request: &Request<'_>, voucher_key
 
 #[cfg(test)]
 mod tests {
+    use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
     use onsale_domain::command::Service;
-    use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
 
     use super::*;
     use crate::codec::command::Scratch;

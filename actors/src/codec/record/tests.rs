@@ -5,16 +5,19 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, SetRoom};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
-use onsale_domain::price::{
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SeatRef, VisitorId};
+use onsale_core::orders::{ChargeName, Money, PriceList};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{
     Audience, Fee, FeePer, Kind, Limits, List, PurchaseOptions, Rule, ShortString, Terms, TicketChoice,
 };
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan, Token};
-use onsale_domain::{ChargeName, Money, PriceList};
+use onsale_core::rules::SaleRules;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::command::Command;
+use onsale_domain::holds::room::SetRoom;
 use proptest::prelude::*;
 
 use super::*;

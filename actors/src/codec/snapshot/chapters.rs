@@ -6,15 +6,17 @@
 
 use std::sync::Arc;
 
-use onsale_domain::extensions::Extensions;
-use onsale_domain::ids::{HoldId, OrderId, Revision};
-use onsale_domain::promo_codes::AddedCodes;
-use onsale_domain::rejection::Phase;
-use onsale_domain::state::SaleState;
-use onsale_domain::stored::Stored;
-use onsale_domain::vault::VaultState;
-use onsale_domain::{FeedState, PricesState, Purpose, Reissued, TicketCodes, TicketNumber};
-use onsale_proto::log::v1 as log;
+use onsale_core::ids::{HoldId, OrderId, Revision};
+use onsale_core::orders::{FeedState, PricesState};
+use onsale_core::promo_codes::AddedCodes;
+use onsale_core::rejection::Phase;
+use onsale_core::seating::Purpose;
+use onsale_core::stored::Stored;
+use onsale_core::ticket::{Reissued, TicketCodes, TicketNumber};
+use onsale_domain::orders::vault::VaultState;
+use onsale_domain::sale::extensions::Extensions;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
 use prost::Message;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

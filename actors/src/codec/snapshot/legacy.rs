@@ -3,12 +3,14 @@
 //! `legacy_hash` and `legacy_ended_holds` reproduce the first release's hash and its order of ended holds. `planes` are
 //! the seat bitmaps. `successes`, `rejections` and `watermarks` make up the idempotency table.
 
-use onsale_domain::ids::Revision;
-use onsale_domain::rejection::Phase;
-use onsale_domain::sale::FIRST_LEVEL;
-use onsale_domain::state::SaleState;
-use onsale_domain::{FeedState, PricesState, Sale, TicketCodes};
-use onsale_proto::log::v1 as log;
+use onsale_core::bounds::FIRST_LEVEL;
+use onsale_core::ids::Revision;
+use onsale_core::orders::{FeedState, PricesState};
+use onsale_core::rejection::Phase;
+use onsale_core::ticket::TicketCodes;
+use onsale_domain::Sale;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
 
 use super::{
     SnapshotDecodeError, ended_hold, hold, inconsistent, order, pack, planes_from_proto, planes_to_proto, put_ended,

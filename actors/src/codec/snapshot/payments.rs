@@ -3,10 +3,10 @@
 //! A payment `is_open` while the provider may still collect money. If its hold has ended, `ExpiredHold` keeps the seats and
 //! the price in case the money arrives late. Its `deal` is the exchange, resale or voucher purchase that it pays for.
 
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use onsale_domain::price::ShortString;
-use onsale_domain::stored::Stored;
-use onsale_domain::{Charge, ChargeDisposition, ExpiredHold, Payment, Stage};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use onsale_core::orders::{Charge, ChargeDisposition, ExpiredHold, Payment, Stage};
+use onsale_core::price::ShortString;
+use onsale_core::stored::Stored;
 
 use super::{put_runs, runs};
 use crate::codec::FieldReader;

@@ -4,16 +4,18 @@
 
 use std::sync::Arc;
 
-use onsale_cluster::level;
-use onsale_domain::PriceList;
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{PartnerId, SeatRef, VisitorId};
-use onsale_domain::price::List;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{PartnerId, SeatRef, VisitorId};
+use onsale_core::orders::PriceList;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::List;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
+use onsale_domain::command::{Command, Request};
+use onsale_map::level;
 use proptest::prelude::*;
 use prost::Message as _;
 
@@ -62,7 +64,7 @@ impl Fixture {
         let lines = [match section {
             0 => HoldLine::BestAvailable {
                 quantity,
-                category: onsale_domain::command::CategoryChoice::Any,
+                category: onsale_core::hold_request::CategoryChoice::Any,
                 section_count: 0,
                 accessible: false,
                 split: true,
@@ -216,8 +218,8 @@ fn golden_chapters_of_level_2() {
 
 #[test]
 fn promo_codes_and_their_uses_are_restored() {
-    use onsale_domain::price::{PurchaseOptions, ShortString};
-    use onsale_domain::promo_codes::{Target, TargetKind};
+    use onsale_core::price::{PurchaseOptions, ShortString};
+    use onsale_core::promo_codes::{Target, TargetKind};
 
     let (mut fixture, mut list) = (Fixture::new(), List::plain(&[10, 10]));
     list.types[0].audience.uses_per_code = Some(1);

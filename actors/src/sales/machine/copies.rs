@@ -12,12 +12,12 @@ use std::sync::atomic::Ordering;
 
 use onsale_cluster::group::ProposalOutcome;
 use onsale_cluster::machine::{Machine as _, MachineError};
-use onsale_cluster::map::sale_index;
-use onsale_domain::Feature;
-use onsale_domain::ids::SaleId;
-use onsale_proto::cluster::v1::TakeStepResponse;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::move_step::Step;
+use onsale_core::features::Feature;
+use onsale_core::ids::SaleId;
+use onsale_log::peer::v1::TakeStepResponse;
+use onsale_log::v1 as log;
+use onsale_log::v1::move_step::Step;
+use onsale_map::sale_index;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::{GroupSales, NEWER_VERSION_ERROR, Registry};

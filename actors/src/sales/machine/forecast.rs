@@ -6,10 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use onsale_proto::cluster::v1::{Inventory, WholeSale};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::part::Body;
+use onsale_log::peer::v1::{Inventory, WholeSale};
+use onsale_log::v1 as log;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::part::Body;
 
 use super::Registry;
 

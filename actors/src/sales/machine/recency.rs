@@ -4,8 +4,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::Ordering::Relaxed;
 
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::GroupId;
 
 use crate::sale::{ReadFailure, SaleHandle};
 use crate::sales::Sales;

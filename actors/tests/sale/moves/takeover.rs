@@ -11,11 +11,11 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
 use onsale_actors::moves::ClusterAccess as _;
-use onsale_cluster::map::{Map, SaleState};
 use onsale_cluster::node::endangered;
+use onsale_core::ids::SaleId;
+use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rules::SaleRules;
+use onsale_map::{Map, SaleState};
 
 use super::harness::{LogLengths, MoveFixture, POISON, SALE};
 use super::is_last_piece;

@@ -2,15 +2,17 @@
 
 use std::sync::Arc;
 
-use onsale_domain::basket::{Basket, BasketPart};
+use onsale_core::features::Feature;
+use onsale_core::ids::{HoldId, SaleId};
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::orders::payments::BankAccount;
+use onsale_core::orders::{ChargeName, DisputeStage, Money, Payment, PriceList, TicketMatch};
+use onsale_core::price::{List, ShortString};
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::order::OrderState::{Cancelled, Paid};
-use onsale_domain::policy::{BankAccount, BankTransferPolicy, Policy};
-use onsale_domain::price::{List, ShortString};
+use onsale_domain::event::policy::{BankTransferPolicy, Policy};
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
 use onsale_domain::protocol::DECIDE_WITHIN_MS;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{ChargeName, DisputeStage, Feature, Money, Payment, PriceList, TicketMatch};
 use onsale_proto::channel::v1::PaymentState;
 
 use super::crashes_at;

@@ -1,11 +1,13 @@
 //! Tests what the resolver makes of a season ticket whose events have each lost the end of their log.
 
+use onsale_core::features::Feature;
+use onsale_core::ids::SaleId;
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::orders::DisputeStage;
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::order::OrderState::{Cancelled, Paid};
 use onsale_domain::protocol::Finding;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{DisputeStage, Feature, Sale};
 
 use super::CANCEL;
 use super::paid::{TOTAL, awaiting_payment, dispute, paid, take_back};

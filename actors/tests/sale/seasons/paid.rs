@@ -7,14 +7,16 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::features::Feature;
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money, TicketMatch};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::ledger::Account;
-use onsale_domain::order::OrderState::{Cancelled, Paid};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Feature, Money, Sale, TicketMatch};
+use onsale_domain::money::ledger::Account;
+use onsale_domain::orders::PaymentTask;
 use onsale_proto::channel::v1::PaymentState;
 
 use super::simulation::{Crash, EVENTS, HOLD, Interference, ORDER, PARTNER, Simulation, TTL_MS, buy, payment};
@@ -240,10 +242,10 @@ fn a_part_that_is_taken_back_during_a_cancellation_is_not_refunded_twice(level: 
 }
 
 fn outside_refund(amount: i64) -> Service {
-    let refund = onsale_domain::OutsideRefund {
+    let refund = onsale_core::orders::OutsideRefund {
         reference: amount.to_string(),
         amount,
-        kind: onsale_domain::OutsideKind::Refund,
+        kind: onsale_core::orders::OutsideKind::Refund,
         has_failed: false,
     };
     Service::RecordOutsideRefund { order: ORDER, charge: charge_name(), refund }
@@ -312,7 +314,7 @@ fn resetting_a_test_sale_refunds_its_part_or_everything_if_it_coordinates(level:
     sim.fail_over(1);
     sim.finish();
     assert_eq!(sim.orders(), [Some(Paid), None, Some(Paid)]);
-    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(onsale_domain::Payment::refundable);
+    let left = |sim: &Simulation| sim.sales[0].payment(ORDER).map(onsale_core::orders::Payment::refundable);
     assert_eq!(left(&sim), Some(2_000));
 
     let mut sim = paid(level);
@@ -392,7 +394,7 @@ fn an_open_dispute_reaches_the_other_events_despite_any_crash(level: u32) {
 fn lost_dispute_replaces_every_unpaid_refund_of_a_part() {
     let goodwill = |amount| Service::RefundAmount { order: ORDER, amount, refuses_repeat: false };
     for is_reported in [false, true] {
-        let mut sim = paid(onsale_domain::Feature::HIGHEST_LEVEL);
+        let mut sim = paid(onsale_core::features::Feature::HIGHEST_LEVEL);
         sim.apply_ok(0, goodwill(100));
         sim.apply_ok(1, goodwill(200));
         assert_eq!(sim.settle_refunds().iter().sum::<i64>(), 300);

@@ -2,11 +2,12 @@
 
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::orders::{Charge, Dispute, DisputeStage, TicketMatch};
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::order::OrderState::{Cancelled, Paid};
-use onsale_domain::policy::{Policy, RefundTier, ReturnPolicy};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Charge, Dispute, DisputeStage, Feature, TicketMatch};
+use onsale_domain::event::policy::{Policy, RefundTier, ReturnPolicy};
 
 use super::paid::{TOTAL, awaiting_payment, charge_name, dispute};
 use super::simulation::{EVENTS, ORDER, START_MS, Simulation};

@@ -11,16 +11,21 @@ use onsale_actors::codec::record;
 use onsale_actors::codec::snapshot::chapters;
 use onsale_actors::relay::SaleClient;
 use onsale_actors::relay::legacy::take_season_step;
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::order::OrderState;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::List;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::season::{Season, StepReply};
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::{Feature, PriceList, Sale};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::order::OrderState;
+use onsale_core::orders::PriceList;
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::List;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::orders::season_part::Season;
+use onsale_domain::packages::seasons::StepReply;
 
 pub const START_MS: u64 = 1_795_000_000_000;
 pub const TTL_MS: u64 = 10_000;
@@ -80,7 +85,7 @@ impl Simulation {
     pub fn with_holds(level: u32) -> Simulation {
         let venue = Venue { sections: vec![SectionPlan::General { capacity: 10, category: 0 }] };
         let rules = SaleRules { test_mode: true, ..SaleRules::default() };
-        let sale = |seed| Sale::new(&venue, rules.clone(), seed, onsale_domain::sale::FIRST_LEVEL).unwrap();
+        let sale = |seed| Sale::new(&venue, rules.clone(), seed, onsale_core::bounds::FIRST_LEVEL).unwrap();
         let mut sim = Simulation {
             sales: (0..EVENTS as u64).map(sale).collect(),
             now_ms: START_MS,
@@ -144,7 +149,7 @@ impl Simulation {
         let request = record::decode(&bytes, &mut scratch).unwrap();
         let sale = &mut self.sales[event];
         let outcome = sale.apply(self.now_ms, &request, &mut Vec::new());
-        assert_eq!(onsale_domain::invariants::check(sale), [], "after {request:?}");
+        assert_eq!(onsale_domain::sale::invariants::check(sale), [], "after {request:?}");
         match outcome {
             Outcome::Done(_) => Ok(()),
             Outcome::Rejected(rejection) => Err(rejection),

@@ -1,9 +1,10 @@
 //! Tests that a round survives the change to transactions at any step, whichever event's group is raised first.
 
+use onsale_core::features::Feature;
+use onsale_core::order::OrderState::{Cancelled, Paid};
+use onsale_core::orders::DisputeStage;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::order::OrderState::{Cancelled, Paid};
-use onsale_domain::season::DECIDE_WITHIN_MS;
-use onsale_domain::{DisputeStage, Feature};
+use onsale_domain::replay::seasons::DECIDE_WITHIN_MS;
 
 use super::paid::{TOTAL, awaiting_payment, dispute, paid, take_back};
 use super::simulation::{Crash, EVENTS, HOLD, Interference, ORDER, Simulation, buy};

@@ -2,14 +2,16 @@
 //!
 //! A season ticket spans several events, which agree on it by two-phase commit. The values only exercise the encoding.
 
-use onsale_domain::Money;
-use onsale_domain::basket::{Basket, BasketPart};
-use onsale_domain::command::{PaymentReference, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::renewal::{Invitation, Offer, Period};
-use onsale_domain::season::{DisputeStatus, Refusal, Terms};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::orders::Money;
+use onsale_core::outcome::SeatRun;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_domain::command::Service;
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
+use onsale_domain::orders::season_part::{DisputeStatus, Terms};
+use onsale_domain::packages::seasons::renewal::{Invitation, Offer, Period};
+use onsale_domain::protocol::Refusal;
 
 use super::services::charge;
 

@@ -3,11 +3,10 @@
 use std::sync::Arc;
 
 use onsale_actors::codec::command::encode_body;
-
-use onsale_domain::PriceList;
+use onsale_core::orders::PriceList;
+use onsale_core::outcome::Outcome;
+use onsale_core::price::List;
 use onsale_domain::command::CommandKind;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::List;
 
 use super::services::{all, charge};
 use super::*;
@@ -42,7 +41,7 @@ fn sale_after_services() -> Sale {
         Command::RecordCharge { order, charge: Box::new(charge()), money: Money::new("EUR", 3_000), is_open: false },
     ];
     let mut commands: Vec<Command<'_>> = all().into_iter().map(Command::from).collect();
-    let level = onsale_domain::Feature::Prices.level();
+    let level = onsale_core::features::Feature::Prices.level();
     commands.retain(|command| command.level() <= level);
     // The samples need a paid order after the first one sets the policy, and a second order before `JoinGroup`.
     commands.splice(1..1, purchase);

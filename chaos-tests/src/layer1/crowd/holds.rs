@@ -2,8 +2,8 @@
 //!
 //! `Crowd::sections` has the number of seats in each section, or `None` for a standing section.
 
-use onsale_domain::command::{CategoryChoice, HoldLine};
-use onsale_domain::ids::SeatRef;
+use onsale_core::hold_request::{CategoryChoice, HoldLine};
+use onsale_core::ids::SeatRef;
 use rand::RngExt as _;
 
 use crate::layer1::crowd::{BOTS, Crowd, FAMILIES, HOARDERS, RESELLERS};

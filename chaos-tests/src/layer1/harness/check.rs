@@ -2,11 +2,12 @@
 
 use std::collections::HashMap;
 
-use onsale_domain::change::Change;
-use onsale_domain::ids::OrderId;
-use onsale_domain::invariants;
-use onsale_domain::order::OrderState;
-use onsale_domain::{Sale, SectionPlanes};
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::order::OrderState;
+use onsale_core::seating::SectionPlanes;
+use onsale_domain::Sale;
+use onsale_domain::sale::invariants;
 
 use crate::layer1::harness::Violation;
 use crate::layer1::reference::{Reference, Section, State};

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, HashMap, VecDeque};
 
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
 
 use crate::layer1::entry::Call;
 

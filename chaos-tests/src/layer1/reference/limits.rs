@@ -4,11 +4,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::Feature;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::outcome::{Outcome, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_core::features::Feature;
+use onsale_core::ids::ChannelId;
+use onsale_core::outcome::{Outcome, SeatRuns};
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::{ChannelRules, SaleRules};
 
 use crate::layer1::reference::{Reference, State};
 

@@ -2,10 +2,10 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::Purpose;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::{Outcome, SeatRuns};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::{Outcome, SeatRuns};
+use onsale_core::rejection::Rejection;
+use onsale_core::seating::Purpose;
 
 use super::{Reference, State, merge_runs};
 

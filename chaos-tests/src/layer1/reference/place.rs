@@ -1,11 +1,11 @@
 //! The reference model of `PlaceHold`. It validates the request in the same order as the domain, and then picks seats
 //! line by line.
 
-use onsale_domain::Feature;
-use onsale_domain::command::HoldLine;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::{Phase, Rejection};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_core::rejection::{Phase, Rejection};
 
 use crate::layer1::entry::{Call, HoldRequest};
 use crate::layer1::reference::seating::{self, Filter};

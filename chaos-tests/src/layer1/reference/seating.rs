@@ -3,11 +3,11 @@
 //! The best window leaves the fewest isolated seats. Ties are broken by distance from the focal point, then by the
 //! number of runs left, and then by category, section and seat number.
 
-use onsale_domain::Feature;
-use onsale_domain::command::CategoryChoice;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::venue::{Attributes, SeatPlan, SectionPlan, Venue};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::CategoryChoice;
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::SeatRun;
+use onsale_core::venue::{Attributes, SeatPlan, SectionPlan, Venue};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum State {

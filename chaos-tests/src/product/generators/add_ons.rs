@@ -1,8 +1,8 @@
 //! Generators for add-ons that are bought after their tickets. The sale's invariants check that each keeps a ticket.
 
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::outcome::SeatRun;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::SeatRun;
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, provider, standing};

@@ -2,12 +2,13 @@
 
 use std::sync::Arc;
 
-use onsale_domain::basket::{Basket, BasketPart};
+use onsale_core::features::Feature;
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::{ChargeName, Payment};
+use onsale_core::price::PurchaseOptions;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::policy::{BankTransferPolicy, Policy};
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::{ChargeName, Feature, Payment};
+use onsale_domain::event::policy::{BankTransferPolicy, Policy};
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
 
 use super::Generator;
 use super::transactions::some_dates;

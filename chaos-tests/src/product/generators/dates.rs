@@ -2,13 +2,15 @@
 
 use std::sync::Arc;
 
+use onsale_core::features::Feature;
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::{ChargeName, Money, Payment};
+use onsale_core::price::PurchaseOptions;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::exchange::Exchange;
-use onsale_domain::exchange::queries::{CartCost, EventQuery as _, GetOldTickets};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::policy::{BankTransferPolicy, Policy};
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::{ChargeName, Feature, Money, Payment};
+use onsale_domain::event::policy::{BankTransferPolicy, Policy};
+use onsale_domain::event::queries::EventQuery as _;
+use onsale_domain::exchanges::between_events::Exchange;
+use onsale_domain::exchanges::between_events::queries::{CartCost, GetOldTickets};
 
 use super::Generator;
 use crate::product::draw::{Draw, provider, reference, word};

@@ -1,15 +1,17 @@
 //! Generators for an event's settings, its life cycle and its waiting room.
 
-use onsale_domain::command::{Command, PlaceHold, Service, SetRoom};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, SeatRef, VisitorId};
-use onsale_domain::ledger::holders::{Holding, PlatformFee};
-use onsale_domain::promo_codes::{Target, TargetKind};
-use onsale_domain::rejection::Phase;
-use onsale_domain::rules::{ChannelRules, SaleRules};
-use onsale_domain::schedule::Schedule;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan, Token};
+use onsale_core::hold_request::PlaceHold;
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, SeatRef, VisitorId};
+use onsale_core::promo_codes::{Target, TargetKind};
+use onsale_core::rejection::Phase;
+use onsale_core::rules::{ChannelRules, SaleRules};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan, Token};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::schedule::Schedule;
+use onsale_domain::holds::room::SetRoom;
+use onsale_domain::money::ledger::holders::{Holding, PlatformFee};
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, provider, standing};
@@ -50,15 +52,17 @@ fn change_settings(d: &Draw<'_>) -> Option<()> {
 
 /// Excludes the partner for a moment, while its other work is under way.
 fn exclude_partner(d: &Draw<'_>) -> Option<()> {
-    let sellers =
-        std::sync::Arc::new(onsale_domain::sellers::Sellers { exceptions: [PARTNER].into(), ..Default::default() });
+    let sellers = std::sync::Arc::new(onsale_domain::event::sellers::Sellers {
+        exceptions: [PARTNER].into(),
+        ..Default::default()
+    });
     d.send(Service::SetSellers { sellers })?;
     d.send(Service::AdmitLostHold { hold_key: 5 })?;
     d.send(Service::SetSellers { sellers: Default::default() })
 }
 
 fn add_buyer_email(d: &Draw<'_>) -> Option<()> {
-    let options = onsale_domain::options::EventOptions { awaits_mail_server: true, ..d.sale.options().clone() };
+    let options = onsale_domain::event::options::EventOptions { awaits_mail_server: true, ..d.sale.options().clone() };
     let mut policy = std::sync::Arc::clone(d.sale.policy());
     let destination = std::sync::Arc::make_mut(&mut policy).destinations.pop()?;
     d.send(Service::for_policy(policy, options))?;

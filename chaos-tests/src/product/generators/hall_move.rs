@@ -2,9 +2,9 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::SeatRef;
+use onsale_domain::administration::plan::reseating::{Assignment, TicketMoves};
 use onsale_domain::command::Service;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::reseating::{Assignment, TicketMoves};
 
 use super::Generator;
 use super::inventory::{current_map, revision_to};

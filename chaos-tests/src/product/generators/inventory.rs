@@ -2,9 +2,11 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
-use onsale_domain::plan::{PlanRevision, SectionStatus};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, SeatRef};
+use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::sections::SectionStatus;
 use onsale_plan::revision::{Hints, Wanted, merge, retired};
 use onsale_proto::channel::v1 as pb;
 

@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use onsale_domain::administration::halls::{GetHall, Hall};
+use onsale_domain::administration::series::SeriesChange;
+use onsale_domain::box_office::tills::{Action, Session, Step};
 use onsale_domain::command::Service;
-use onsale_domain::directory::{DirectoryEntry, NewSchedule};
-use onsale_domain::organiser::Query as _;
-use onsale_domain::organiser::halls::{GetHall, Hall};
-use onsale_domain::organiser::mailings::{Audience, Content, Filter, Progress, Retry};
-use onsale_domain::organiser::offers::ListOffers;
-use onsale_domain::organiser::series::SeriesChange;
-use onsale_domain::organiser::tills::{Action, Session, Step};
-use onsale_domain::schedule::Schedule;
+use onsale_domain::customers::mailings::{Audience, Content, Filter, Progress, Retry};
+use onsale_domain::event::directory::{DirectoryEntry, NewSchedule};
+use onsale_domain::event::schedule::Schedule;
+use onsale_domain::promotions::shared_codes::offers::ListOffers;
+use onsale_domain::sale::organiser::Query as _;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -88,7 +88,7 @@ fn reschedule(d: &Draw<'_>) -> Option<()> {
             starts_at_ms: Some(STARTS_MS),
             moves: d.below(2),
             refund_until_ms: STARTS_MS,
-            default_duration_ms: d.sale.has(onsale_domain::Feature::SafeDefaults).then_some(3 * 3_600_000),
+            default_duration_ms: d.sale.has(onsale_core::features::Feature::SafeDefaults).then_some(3 * 3_600_000),
             ..Schedule::default()
         },
         policy: None,
@@ -126,7 +126,7 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
         at_ms: d.now_ms,
         amount: 5_000,
         expected: 0,
-        counted: (action == Action::Close && d.sale.has(onsale_domain::Feature::FinalClosings)).then(Vec::new),
+        counted: (action == Action::Close && d.sale.has(onsale_core::features::Feature::FinalClosings)).then(Vec::new),
         note: String::new(),
     };
     let change = Box::new(Session {
@@ -144,11 +144,11 @@ fn use_till(d: &Draw<'_>) -> Option<()> {
 }
 
 fn count_visits(d: &Draw<'_>) -> Option<()> {
-    let visits = onsale_domain::organiser::visits::Visits { event_views: 3, ..Default::default() };
+    let visits = onsale_domain::customers::visits::Visits { event_views: 3, ..Default::default() };
     d.organiser()?.0.send(Service::CountVisits {
         shop: PARTNER,
         report: d.below(8).into(),
-        events: vec![(onsale_domain::ids::SaleId(1), visits)],
+        events: vec![(onsale_core::ids::SaleId(1), visits)],
     })
 }
 

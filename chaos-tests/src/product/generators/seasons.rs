@@ -1,10 +1,10 @@
 //! Generators for season cards, renewals, and season tickets at the counter.
 
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_core::price::PurchaseOptions;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::season::renewal::{Invitation, Offer, Period};
+use onsale_domain::packages::seasons::renewal::{Invitation, Offer, Period};
 
 use super::Generator;
 use super::transactions::some_dates;
@@ -73,7 +73,7 @@ fn change_card(d: &Draw<'_>) -> Option<()> {
     let order = season_order(d)?;
     let place = d.pick(d.sale.tickets(order).ok()?)?.number.place;
     d.send(Command::SetTicketSecret { secret: [d.event.0 as u8; 32] })?;
-    if d.one_in(2) || !d.sale.has(onsale_domain::Feature::SeasonCards) {
+    if d.one_in(2) || !d.sale.has(onsale_core::features::Feature::SeasonCards) {
         return d.send(Command::ReissueTicket { order, place });
     }
     let medium = Some(if d.one_in(4) { String::new() } else { format!("{:x}", d.id()) });

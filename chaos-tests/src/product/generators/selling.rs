@@ -1,16 +1,20 @@
 //! Generators for holds, orders, payments and counter sales.
 
-use onsale_domain::after_sale::{Creditor, Deal};
-use onsale_domain::buyer_limits::{BuyerCheck, Inbox};
-use onsale_domain::command::{
-    ChangeHold, Command, CounterCart, CounterExchange, CounterRefund, HoldLine, MakeDeal, Payer, PaymentNote,
-    RefundTerms, Service, Transfer,
-};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::price::{PurchaseOptions, TicketChoice};
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::{ChargeName, Deal, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund};
+use onsale_core::outcome::SeatRuns;
+use onsale_core::price::{PurchaseOptions, TicketChoice};
+use onsale_domain::box_office::{CounterRefund, RefundTerms};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{CounterExchange, MakeDeal, Payer};
+use onsale_domain::holds::ChangeHold;
+use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::money::Creditor;
+use onsale_domain::orders::PaymentTask;
+use onsale_domain::payments::PaymentNote;
+use onsale_domain::payments::slow::Transfer;
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, charge, provider, reference, standing, word};

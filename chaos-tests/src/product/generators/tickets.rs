@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use onsale_domain::check_in::Scan;
-use onsale_domain::command::{Attempts, Command, Delivery, Resolution, Service};
-use onsale_domain::ids::{BuyerId, HoldId};
-use onsale_domain::options::EventOptions;
-use onsale_domain::vault::DisclosureKind;
-use onsale_domain::waitlist::Wanted;
+use onsale_core::check_in::Scan;
+use onsale_core::ids::{BuyerId, HoldId};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::options::EventOptions;
+use onsale_domain::exchanges::waitlist::Wanted;
+use onsale_domain::orders::outbox::{Attempts, Delivery};
+use onsale_domain::orders::vault::DisclosureKind;
+use onsale_domain::tickets::Resolution;
 
 use super::Generator;
 use crate::product::draw::Draw;
@@ -40,7 +42,7 @@ fn wrong_address(d: &Draw<'_>) -> Option<()> {
     if d.one_in(2) {
         return d.send(Service::DisownOrder { order, contact: replaces, is_disowned: !d.one_in(4) });
     }
-    let correction = onsale_domain::command::Correction {
+    let correction = onsale_domain::customers::Correction {
         order,
         replaces,
         contact: d.person(),

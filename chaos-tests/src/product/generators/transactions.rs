@@ -3,15 +3,18 @@
 
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{Rebooking, TradeIn};
-use onsale_domain::command::{RebookStep, Service};
-use onsale_domain::exchange::Exchange;
-use onsale_domain::ids::{ChannelId, HoldId, OrderId, SaleId};
-use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::price::PurchaseOptions;
+use onsale_core::features::Feature;
+use onsale_core::ids::{ChannelId, HoldId, OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::outcome::SeatRun;
+use onsale_core::price::PurchaseOptions;
+use onsale_domain::administration::import::{
+    ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
+};
+use onsale_domain::command::Service;
+use onsale_domain::exchanges::between_events::Exchange;
+use onsale_domain::exchanges::{RebookStep, Rebooking, TradeIn};
 use onsale_domain::protocol::Finding;
-use onsale_domain::{Feature, Money};
 
 use super::Generator;
 use crate::product::draw::{Draw, cart, provider, reference};

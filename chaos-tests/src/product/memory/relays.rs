@@ -1,13 +1,14 @@
 //! Stands in for the tasks of each actor's leader. Nothing stops a job from starting while the same one is still
 //! running, as after a change of leader.
 
-use onsale_domain::Feature;
-use onsale_domain::command::{RebookStep, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::import::NO_HOME;
-use onsale_domain::outcome::Outcome;
+use onsale_core::features::Feature;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::outcome::Outcome;
+use onsale_domain::administration::import::NO_HOME;
+use onsale_domain::command::Service;
+use onsale_domain::exchanges::RebookStep;
+use onsale_domain::packages::seasons::StepReply;
 use onsale_domain::protocol::DIRECTORY;
-use onsale_domain::season::StepReply;
 
 use super::Simulation;
 use crate::product::draw::{Script, encode};

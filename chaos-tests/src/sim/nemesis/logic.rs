@@ -13,17 +13,18 @@ mod poison_pill;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use divergence::Divergence;
+use onsale_core::ids::{HoldId, IdempotencyKey};
 use onsale_domain::command::Command;
-use onsale_domain::ids::{HoldId, IdempotencyKey};
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use onsale_map::NodeId;
+use poison_pill::Pill;
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::Nemesis;
 use crate::sim::fault::Kind;
 use crate::sim::setup::{Decision, submit};
 use crate::sim::simulator::Simulator;
-use divergence::Divergence;
-use poison_pill::Pill;
 
 /// The first key number for commands that only test whether a sale responds.
 const PROBE_KEYS: u64 = 1 << 44;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use rand::RngExt as _;
 
 use super::{Maintenance, Nemesis};

@@ -3,10 +3,11 @@
 
 use std::time::Duration;
 
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::GroupId;
 use rand::RngExt as _;
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::Nemesis;
 use crate::sim::fault::Kind;

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use onsale_cluster::disk::memory::Faults;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use rand::RngExt as _;
 use tokio::sync::oneshot::error::TryRecvError;
 

@@ -4,23 +4,26 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_admin::logging::Logs;
-use onsale_admin::notifications::Dispatcher;
-use onsale_admin::{Admin, Parts, Settings};
+use onsale_admin::{Parts, Settings};
 use onsale_auth::breaker::Breakers;
 use onsale_cluster::components::Components;
+use onsale_delivery::dispatcher::Dispatcher;
+use onsale_engine::forward::HttpForwarder;
 use onsale_engine::providers::Providers;
+use onsale_platform::Subjects;
 use onsale_server::services::Engine;
 
 /// A run is too short for the default of a day.
 const REFUND_UNMATCHED_AFTER: Duration = Duration::from_secs(5);
 
-pub(super) fn start(engine: &Engine, components: &Components, providers: Providers) -> anyhow::Result<Arc<Admin>> {
+pub(super) fn start(engine: &Engine, components: &Components, providers: Providers) -> anyhow::Result<Arc<Subjects>> {
     let breakers = Breakers::default();
-    let admin = Arc::new(Admin::new(Parts {
+    let admin = Arc::new(Subjects::new(Parts {
         dispatcher: Arc::new(Dispatcher::new(&Default::default(), None, &engine.router, &breakers)?),
         cluster: engine.cluster.clone(),
         router: Arc::clone(&engine.router),
         gateway: engine.gateway.clone(),
+        forward: HttpForwarder::new(Arc::clone(&components.net)),
         mover: Arc::clone(&engine.mover),
         shedder: Arc::clone(&engine.shedder),
         breakers,
@@ -33,7 +36,7 @@ pub(super) fn start(engine: &Engine, components: &Components, providers: Provide
         logs: Logs::detached(),
         tracer: engine.tracer.clone(),
     }));
-    admin.start_recoveries();
-    admin.watch_providers(REFUND_UNMATCHED_AFTER);
+    admin.platform.start_recoveries();
+    admin.money.watch_providers(REFUND_UNMATCHED_AFTER);
     Ok(admin)
 }

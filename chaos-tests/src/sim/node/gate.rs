@@ -3,12 +3,13 @@
 
 use bytes::Bytes;
 use hyper::Request;
-use onsale_cluster::types::NodeId;
-use onsale_domain::check_in::Scan;
+use onsale_core::check_in::Scan;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Sale, TicketNumber};
+use onsale_map::NodeId;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 

@@ -5,11 +5,11 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use hyper::Request;
-use onsale_admin::Admin;
-use onsale_cluster::types::NodeId;
-use onsale_domain::rejection::Rejection;
+use onsale_core::rejection::Rejection;
 use onsale_engine::providers::Provider;
+use onsale_map::NodeId;
 use onsale_payments::signature::standard::Headers;
+use onsale_platform::Subjects;
 
 use crate::sim::components::SimNet;
 use crate::sim::computer::{Computer, NodeHandle, host_name};
@@ -31,7 +31,7 @@ pub(crate) async fn listen(
     computer: Arc<Computer>,
     handle: NodeHandle,
     provider: Arc<Provider>,
-    admin: Option<Arc<Admin>>,
+    admin: Option<Arc<Subjects>>,
 ) {
     let local = address(computer.id);
     let handler = move |request| {
@@ -46,7 +46,7 @@ async fn receive(
     provider: &Provider,
     now_ms: u64,
     handle: &NodeHandle,
-    admin: Option<&Admin>,
+    admin: Option<&Subjects>,
     request: Request<Bytes>,
 ) -> Reply {
     let header = |name| {
@@ -60,11 +60,11 @@ async fn receive(
     };
     // After a loss of data, the amounts of refunds must be checked too.
     if let Some(admin) = admin {
-        let Ok((provider, status)) = admin.verify_webhook(provider.name.as_str(), headers, request.body()) else {
+        let Ok((provider, status)) = admin.money.verify_webhook(provider.name.as_str(), headers, request.body()) else {
             return (401, Vec::new());
         };
         let is_recorded =
-            !handle.cluster.is_recovering() && Box::pin(admin.record_status(&provider, status)).await.is_ok();
+            !handle.cluster.is_recovering() && Box::pin(admin.money.record_status(&provider, status)).await.is_ok();
         return (if is_recorded { 204 } else { 503 }, Vec::new());
     }
     let Ok((payment, commands)) = provider.read_sandbox_webhook(headers, request.body(), now_ms) else {

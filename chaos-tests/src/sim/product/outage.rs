@@ -4,10 +4,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_core::ids::{HoldId, SaleId};
+use onsale_core::price::PurchaseOptions;
 use onsale_domain::command::Command;
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::price::PurchaseOptions;
+use onsale_map::NodeId;
 use tokio::sync::oneshot;
 
 use super::{CALL_TIMEOUT, ProductClients};

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::{Dispute, DisputeStage, OutsideKind};
+use onsale_core::orders::{Dispute, DisputeStage, OutsideKind};
 use onsale_payments::PaymentId;
 use onsale_payments::sandbox::{CreateRefund, PaymentStatus, Refund, RefundState};
 
@@ -172,7 +172,7 @@ mod tests {
     fn charged_ledger() -> ProviderLedger {
         let mut ledger = ProviderLedger::default();
         ledger.expect_charges(ID, 1, false);
-        let charge = Charge::new("ch_1", onsale_domain::Money::new("EUR", 500));
+        let charge = Charge::new("ch_1", onsale_core::orders::Money::new("EUR", 500));
         assert!(ledger.status(ID).is_open, "a charge is pending");
         ledger.add_charge(ID, charge);
         ledger

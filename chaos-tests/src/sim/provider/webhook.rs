@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use onsale_cluster::types::NodeId;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
+use onsale_map::NodeId;
 use onsale_payments::PaymentId;
 use onsale_payments::signature::standard;
 use rand::RngExt as _;

@@ -1,8 +1,10 @@
 //! Classifies the effect of each payment command during the replay, for the coverage report.
 
-use onsale_domain::command::{Command, PaymentReference};
-use onsale_domain::ids::OrderId;
-use onsale_domain::{ChargeDisposition, Sale, Stage};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeDisposition, Stage};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_domain::Sale;
+use onsale_domain::command::Command;
 
 use crate::sim::coverage::Activity;
 

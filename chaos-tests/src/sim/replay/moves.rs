@@ -7,12 +7,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_cluster::level::Level;
-use onsale_cluster::map::sale_index;
-use onsale_cluster::types::GroupId;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::part::Body;
+use onsale_log::v1 as log;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::part::Body;
+use onsale_map::level::Level;
+use onsale_map::{GroupId, sale_index};
 
 #[derive(Default)]
 pub(super) struct MoveTracker {

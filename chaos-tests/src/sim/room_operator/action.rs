@@ -6,11 +6,13 @@
 use std::fmt;
 use std::time::Duration;
 
-use onsale_domain::command::{Command, SetRoom};
-use onsale_domain::ids::VisitorId;
-use onsale_domain::waiting_room::merkle::Hash;
+use onsale_core::ids::VisitorId;
+use onsale_core::waiting_room::merkle::Hash;
+use onsale_domain::command::Command;
+use onsale_domain::holds::room::SetRoom;
 use rand::RngExt as _;
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::state::RoomState;
 use super::{Activity, CALL_TIMEOUT, RETRY_DELAY, RoomOperator};

@@ -5,11 +5,12 @@
 use std::time::Duration;
 
 use onsale_actors::sale::RoomReport;
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::SaleId;
-use onsale_domain::waiting_room::RoomPhase;
+use onsale_core::ids::SaleId;
+use onsale_core::waiting_room::RoomPhase;
+use onsale_map::NodeId;
 use rand::RngExt as _;
-use tokio::sync::oneshot::{Receiver, error::TryRecvError};
+use tokio::sync::oneshot::Receiver;
+use tokio::sync::oneshot::error::TryRecvError;
 
 use super::action::{Action, PendingAction};
 use super::state::Expected;

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use onsale_actors::sale::RoomReport;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::pace::AdmissionLimits;
 
 use super::action::PendingAction;
 use super::check::PendingCheck;

@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use onsale_domain::PriceList;
+use onsale_core::orders::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -3,14 +3,14 @@
 use std::sync::Arc;
 
 use onsale_auth::pass::PassKey;
-use onsale_cluster::map::PassKey as StoredKey;
+use onsale_core::ids::ChannelId;
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan as RoomPlan};
 use onsale_domain::command::Command;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan as RoomPlan};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_map::PassKey as StoredKey;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -5,7 +5,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::admission_service_client::AdmissionServiceClient;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;

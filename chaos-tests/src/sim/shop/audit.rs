@@ -59,7 +59,7 @@ impl Shop {
         Err(format!("order {order:x} of sale {sale}: {last_error}"))
     }
 
-    fn nth_node(&self, number: usize) -> onsale_cluster::types::NodeId {
+    fn nth_node(&self, number: usize) -> onsale_map::NodeId {
         let nodes = self.nodes();
         nodes[number % nodes.len()]
     }

@@ -6,7 +6,7 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};

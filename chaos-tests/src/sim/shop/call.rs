@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_tools::load::unary::runs;
 use rand::RngExt as _;
 use rand::rngs::StdRng;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use hyper_util::rt::TokioIo;
 use onsale_cluster::components::Net as _;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use tonic::Request;
 use tonic::codegen::http::Uri;
 use tonic::transport::{Channel, Endpoint};

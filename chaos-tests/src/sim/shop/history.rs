@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_tools::audit::OrderView;
 use onsale_tools::load::Run;
 

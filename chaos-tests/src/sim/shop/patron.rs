@@ -6,7 +6,7 @@ mod calls;
 use std::time::Duration;
 
 use futures::future::{join, join_all};
-use onsale_domain::TicketNumber;
+use onsale_core::ticket::TicketNumber;
 use rand::rngs::StdRng;
 use rand::seq::SliceRandom as _;
 use rand::{RngExt as _, SeedableRng as _};

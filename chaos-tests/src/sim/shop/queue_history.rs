@@ -10,7 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use onsale_domain::waiting_room::merkle::Hash;
+use onsale_core::waiting_room::merkle::Hash;
 
 use super::connections::Partner;
 

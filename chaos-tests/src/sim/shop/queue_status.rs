@@ -4,10 +4,10 @@
 //! proof shows that a visitor is in the lobby's Merkle tree, and that the shuffle's seed matches its published hash.
 
 use bytes::Bytes;
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::VisitorId;
-use onsale_domain::waiting_room::merkle::{Hash, is_included};
-use onsale_domain::waiting_room::shuffle::{Seed, leaf};
+use onsale_core::ids::VisitorId;
+use onsale_core::waiting_room::merkle::{Hash, is_included};
+use onsale_core::waiting_room::shuffle::{Seed, leaf};
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::VisitorPhase;
 use rand::RngExt as _;

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use futures::StreamExt as _;
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::session_call::Call;
 use onsale_proto::channel::v1::session_result::Result as CallResult;

@@ -2,7 +2,7 @@
 //! passes from the shop's own waiting room. Both have the same claims as an ordinary pass.
 
 use onsale_auth::pass::{Claims, PassKey, sign};
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+use onsale_core::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 use onsale_proto::channel::v1 as pb;
 use rand::rngs::StdRng;
 

@@ -1,6 +1,6 @@
 //! Sends writes and reads as unary RPCs.
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;

@@ -3,10 +3,11 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::OrderId;
-use onsale_domain::order::{Order, OrderState};
-use onsale_domain::price::Limits;
-use onsale_domain::{Charge, ChargeDisposition, Money, Payment, Sale};
+use onsale_core::ids::OrderId;
+use onsale_core::order::{Order, OrderState};
+use onsale_core::orders::{Charge, ChargeDisposition, Money, Payment};
+use onsale_core::price::Limits;
+use onsale_domain::Sale;
 
 use super::Replica;
 use crate::provider::Charge as ProviderCharge;

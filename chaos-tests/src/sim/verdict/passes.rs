@@ -3,8 +3,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::ids::VisitorId;
-use onsale_domain::waiting_room::VisitorPhase;
+use onsale_core::ids::VisitorId;
+use onsale_core::waiting_room::VisitorPhase;
 
 use super::Replica;
 use crate::sim::plan::Plan;

@@ -6,12 +6,11 @@
 
 use std::collections::BTreeMap;
 
+use onsale_core::ids::{PartnerId, VisitorId};
+use onsale_core::order::Order;
+use onsale_core::waiting_room::shuffle::{Evidence, EvidenceEntry};
+use onsale_core::waiting_room::{Reason, VisitorCounts, VisitorPhase, VisitorState, shuffle};
 use onsale_domain::Sale;
-use onsale_domain::ids::{PartnerId, VisitorId};
-use onsale_domain::order::Order;
-use onsale_domain::waiting_room::shuffle::{self, Evidence, EvidenceEntry};
-use onsale_domain::waiting_room::state::VisitorState;
-use onsale_domain::waiting_room::{Reason, VisitorCounts, VisitorPhase};
 
 use super::Replica;
 use crate::sim::setup::CLUB;
@@ -166,7 +165,7 @@ fn check_room(sale: u64, room: &RoomView, queue: &QueueHistory) -> Vec<String> {
     errors
 }
 
-fn slow_lane(plan: &onsale_domain::waiting_room::Plan) -> Option<u8> {
+fn slow_lane(plan: &onsale_core::waiting_room::Plan) -> Option<u8> {
     let first = plan.lanes.get(usize::from(SLOW_LANE))?;
     (first.class == Some(SLOW_CLASS)).then_some(SLOW_LANE)
 }

@@ -6,9 +6,11 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::after_sale::{EventStatus, ReversalReason};
-use onsale_domain::ledger::Account;
-use onsale_domain::{Money, Sale, TicketNumber};
+use onsale_core::orders::Money;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::sale::after_sale::{EventStatus, ReversalReason};
 
 use crate::sim::coverage::{Activity, Counts};
 

@@ -8,7 +8,8 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Arc, Mutex, PoisonError};
 
 use futures::StreamExt;
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::GroupId;
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 use tonic::Status;
@@ -19,7 +20,6 @@ use crate::components::Components;
 use crate::network::connection::WINDOW;
 use crate::network::last_id;
 use crate::replica::Replica;
-use crate::types::GroupId;
 use crate::wire::{self, Append, Malformed};
 
 #[derive(Default)]

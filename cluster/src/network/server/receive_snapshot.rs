@@ -1,7 +1,7 @@
 //! Receives a snapshot from a leader into a temporary file, verifies its length and checksum, and has the replica
 //! install it.
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
 use tonic::{Status, Streaming};
 
 use crate::replica::registry::Replicas;

@@ -8,9 +8,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_proto::cluster::v1::{Inventory, ListedSale, WholeSale};
-
-use crate::types::{GroupId, ROOT_GROUP};
+use onsale_log::peer::v1::{Inventory, ListedSale, WholeSale};
+use onsale_map::{GroupId, ROOT_GROUP};
 
 /// Returns the sales in the map that no group holds, or that might continue from a copy which lacks orders from before
 /// `since_ms`. Every group's log must be complete up to that time.

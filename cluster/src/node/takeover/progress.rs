@@ -1,9 +1,9 @@
 //! Reads and advances the recovery that follows a restore or a forced takeover.
 
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{Recovery, RecoveryStep};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{Recovery, RecoveryStep};
+use onsale_map::level;
 
-use crate::level;
 use crate::node::{Cluster, MapFailure};
 
 impl Cluster {

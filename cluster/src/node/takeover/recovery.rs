@@ -3,10 +3,10 @@
 
 use std::collections::BTreeSet;
 
-use super::{AcceptedLoss, ForcedTakeover};
-use crate::map::{Map, NodeDescription};
+use onsale_map::{AcceptedLoss, Map, NodeDescription, NodeId, ROOT_GROUP};
+
+use super::ForcedTakeover;
 use crate::node::{AdminFailure, Cluster, Node};
-use crate::types::{NodeId, ROOT_GROUP};
 
 impl Cluster {
     /// Makes the nodes that are not `lost` the members of every group, losing any entries that only lost nodes had.

@@ -1,11 +1,10 @@
 //! Ends the lost site's lease from the witness, and says whether a forced takeover can rely on that. The `Fence` step
 //! ends its lease from the standbys.
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{Fencing, Map, NodeState, level};
 use tokio::time::timeout;
 
-use crate::level;
-use crate::map::{Fencing, Map, NodeState};
 use crate::node::Node;
 use crate::node::lease::renewal_quorum;
 use crate::witness::Succession;

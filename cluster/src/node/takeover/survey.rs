@@ -6,11 +6,10 @@
 
 use std::collections::BTreeMap;
 
-use onsale_proto::cluster::v1 as pb;
+use onsale_log::peer::v1 as pb;
+use onsale_map::{AcceptedLoss, ExpelledDir, Fencing, GroupId, Map, NodeId, ROOT_GROUP, Term};
 
-use super::{AcceptedLoss, endangered};
-use crate::map::{ExpelledDir, Fencing, Map};
-use crate::types::{GroupId, NodeId, ROOT_GROUP, Term};
+use super::endangered;
 
 pub(super) type Reports = BTreeMap<NodeId, pb::TakeOverResponse>;
 

@@ -7,14 +7,14 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{FreeUploads, PutUpload};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{FreeUploads, PutUpload};
+use onsale_map::pictures::{file_entry, is_file, is_intact};
+use onsale_map::{Map, ROOT_GROUP};
 use tokio::time::sleep;
 
-use crate::map::Map;
 use crate::node::{Cluster, Node};
-use crate::types::ROOT_GROUP;
-use crate::uploads::{UploadFailure, file_entry, is_file, is_intact};
+use crate::uploads::UploadFailure;
 
 /// Once in this many rounds, the directory is listed and failed work is retried.
 const FULL_ROUND: usize = 10;

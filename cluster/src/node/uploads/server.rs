@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Weak};
 
-use onsale_proto::cluster::v1 as pb;
-use onsale_proto::cluster::v1::upload_service_server::{UploadService, UploadServiceServer};
-use onsale_proto::log::v1::PutUpload;
+use onsale_log::peer::v1 as pb;
+use onsale_log::peer::v1::upload_service_server::{UploadService, UploadServiceServer};
+use onsale_log::v1::PutUpload;
 use tonic::{Request, Response, Status};
 
 use crate::node::Node;

@@ -4,13 +4,14 @@
 //! moved away (a *repair*). A *standby* replicates every group without voting. `A` is an active node, `D` a draining
 //! one, and `settle` executes plans until they converge.
 
+use onsale_map::NodeDescription;
+
 use super::*;
-use crate::map::NodeDescription;
 
 /// Returns a map at log level 2 with an active node in each of these zones.
 fn zoned(zones: &[u8]) -> Map {
     let mut map = map(&[], &[]);
-    let raise = crate::level::to_proto(NodeDescription::LEVEL).unwrap();
+    let raise = onsale_map::level::to_proto(NodeDescription::LEVEL).unwrap();
     map.apply(&Change::RaiseLevel(raise)).unwrap();
     zones.iter().for_each(|zone| join(&mut map, *zone));
     map

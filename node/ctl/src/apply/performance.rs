@@ -11,6 +11,7 @@ use onsale_api::timestamp;
 use onsale_prices::policy::suits_start;
 
 use super::file::EventFile;
+use crate::api;
 use crate::client::Client;
 
 fn unix_ms(text: &Option<String>) -> Option<i64> {
@@ -101,7 +102,7 @@ pub(crate) fn changed_listing(
     if has_opened && listing.draft_access == Some(DraftAccess::UntilOpening) {
         (listing.draft, listing.draft_access) = (None, None);
     }
-    let mut current: Listing = client.get(&format!("/v1/events/{event}/listing"))?;
+    let mut current = client.send(&api::GetListing { event_id: event })?;
     current.zone.clear();
     let access = current.draft_access;
     let differs = requests::listing(event, current, access)? != requests::listing(event, listing.clone(), access)?;

@@ -4,12 +4,14 @@
 use std::path::{Path, PathBuf};
 
 use anyhow::{Context as _, bail};
-use onsale_domain::season::EVENTS_MAX;
+use onsale_api::requests::ChangeEvent;
+use onsale_domain::protocol::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
 
 use super::super::Output;
 use super::file::{self, DesiredEvent, EventFile};
+use crate::api;
 use crate::client::Client;
 
 /// One event of a season.
@@ -64,9 +66,9 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
 
 /// Sets the name of the season that an event belongs to.
 pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<()> {
-    let path = format!("/v1/events/{event}");
     // The file lists the season's events, which may be at several venues.
-    client.patch::<serde_json::Value>(&path, &json!({ "season": name, "join_season": true })).map(drop)
+    let body = ChangeEvent { season: Some(name.into()), join_season: Some(true), ..ChangeEvent::default() };
+    client.execute(&api::ChangeEvent { event_id: event, body })
 }
 
 fn check(spec: &EventFile) -> anyhow::Result<()> {

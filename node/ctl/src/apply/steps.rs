@@ -18,6 +18,7 @@ use onsale_proto::channel::v1::SeatMap;
 use super::file::{DesiredEvent, Prices};
 use super::performance;
 use super::source::Source;
+use crate::api;
 use crate::client::Client;
 
 /// One change to make.
@@ -194,7 +195,7 @@ fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSumma
         };
         return Err(desired.source.locate(anyhow!("test_mode: {reason}")));
     }
-    let current: onsale_api::revision::EventLayout = client.get(&format!("/v1/events/{id}/layout"))?;
+    let current = client.send(&api::GetLayout { event_id: id, query: Default::default() })?;
     let is_same = if current.plan_version == 0 {
         is_same_plan(&desired.map, &current.layout)
     } else {
@@ -215,7 +216,7 @@ fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSumma
 
 /// Returns the invited partners, whose allotments and commissions stay unless the file names them.
 fn invited_partners(client: &Client, event: u64) -> anyhow::Result<Vec<InvitedPartner>> {
-    let mut list: serde_json::Value = client.get(&format!("/v1/events/{event}/sellers"))?;
+    let mut list = client.json(&api::ListSellers { event_id: event })?;
     let mut partners: Vec<InvitedPartner> = serde_json::from_value(list["sellers"].take())?;
     partners.retain(|it| it.invited_to.is_some());
     Ok(partners)
@@ -246,7 +247,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     steps.extend((*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }));
     let mut to = spec.rules.apply_to(&event.rules, |channel| invited.iter().any(|it| it.channel == Some(channel)));
     // High demand caps the buyer limit, where 0 means unlimited. The file's rules must not lift that cap.
-    let limit = u32::from(onsale_domain::waiting_room::options::HIGH_DEMAND_TICKETS);
+    let limit = u32::from(onsale_core::waiting_room::options::HIGH_DEMAND_TICKETS);
     if spec.queue.as_ref().is_some_and(|queue| queue.high_demand) && !(1..=limit).contains(&to.buyer_limit) {
         to.buyer_limit = limit;
     }
@@ -257,12 +258,11 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         steps.push(Step::Rules { from, to });
     }
     if let Some(prices) = &desired.prices {
-        let path = format!("/v1/events/{id}/prices");
-        let current: Option<responses::Prices> = client.get_optional("NO_PRICES", &path)?;
+        let current = client.send_optional("NO_PRICES", &api::GetPrices { event_id: id, query: Default::default() })?;
         steps.extend(price_step(prices, current.as_ref()));
     }
     if let Some(text) = &desired.policy {
-        let current: serde_json::Value = client.get(&format!("/v1/events/{id}/policy"))?;
+        let current = client.json(&api::GetPolicy { event_id: id })?;
         let stored = current["source"].as_str().unwrap_or_default();
         let partners = Vec::from_iter(invited.into_iter().map(|it| (it.partner_id, it.name)));
         let is_same = policy_file::keep_sellers(text, stored, &partners) == stored;
@@ -281,7 +281,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     let has_opened = event.phase != "announced" || event.has_waiting_room;
     steps.extend(performance::changed_listing(client, spec, id, has_opened)?.map(Step::Listing));
     if let Some(invited_only) = spec.invited_only {
-        let current: serde_json::Value = client.get(&format!("/v1/events/{id}/sellers"))?;
+        let current = client.json(&api::ListSellers { event_id: id })?;
         steps.extend((current["invited_only"] != invited_only).then_some(Step::Sellers { invited_only }));
     }
     let note = spec.note.clone().filter(|note| *note != event.note);
@@ -290,8 +290,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         steps.extend(spec.season_name.clone().map(Step::Season));
     }
     if let Some(queue) = &spec.queue {
-        let path = format!("/v1/events/{id}/queue");
-        let current: Option<Queue> = client.get_optional("NO_ROOM", &path)?;
+        let current = client.send_optional("NO_ROOM", &api::GetQueue { event_id: id })?;
         match current {
             Some(current) => {
                 check_fixed_settings(queue, &current, source).map_err(|error| source.locate(error))?;

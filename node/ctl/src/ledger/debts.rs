@@ -4,16 +4,15 @@ use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::debt_kind::DebtKind;
 use onsale_api::ledger::format_amount;
-use onsale_api::requests::{self, DebtQuery};
+use onsale_api::requests::{self, DebtPaid, DebtQuery, RefundPaid};
 use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
-use onsale_units::url::percent_encode;
-use serde_json::{Value, json};
+use serde_json::Value;
 
 use super::rows;
-use crate::client::Client;
+use crate::client::{Client, parameter};
 use crate::reports::report;
-use crate::{Output, tables};
+use crate::{Output, api, tables};
 
 #[derive(Subcommand, Debug)]
 pub enum Debts {
@@ -113,12 +112,8 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
 fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) -> anyhow::Result<Value> {
     let mut debts = Vec::new();
     loop {
-        let query = serde_urlencoded::to_string(DebtQuery {
-            debt_id: id.map(id_text),
-            partner_id,
-            offset: debts.len() as u32,
-        })?;
-        let mut page: Value = client.get(&format!("/v1/events/{event}/debts?{query}"))?;
+        let query = DebtQuery { debt_id: id.map(id_text), partner_id, offset: debts.len() as u32 };
+        let mut page = client.json(&api::ListDebts { event_id: event, query })?;
         debts.extend(rows(&page["debts"]).cloned());
         if debts.len() as u64 >= page["count"].as_u64().unwrap_or(0) {
             page["debts"] = debts.into();
@@ -135,18 +130,20 @@ fn mark_paid(
     amount: &str,
     early: bool,
 ) -> anyhow::Result<Applied> {
-    let id = percent_encode(id);
+    let amount = amount.to_owned();
     // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
     // route.
     if kind == DebtKind::Refund {
-        let path = format!("/v1/events/{event}/orders/{id}/refund-paid");
-        client.post(&path, &json!({ "amount": amount }))
+        client.send(&api::MarkRefundPaid {
+            event_id: event,
+            order_id: parameter("order_id", id)?,
+            body: RefundPaid { amount },
+        })
     } else {
-        let path = format!("/v1/events/{event}/debts/{id}/paid");
-        let mut body = json!({ "kind": kind, "amount": amount });
-        if early {
-            body["early"] = true.into();
-        }
-        client.post(&path, &body)
+        client.send(&api::MarkDebtPaid {
+            event_id: event,
+            debt_id: parameter("debt_id", id)?,
+            body: DebtPaid { kind, amount, early },
+        })
     }
 }

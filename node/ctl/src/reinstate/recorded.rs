@@ -11,7 +11,8 @@ use onsale_api::requests::Reapply;
 use onsale_api::responses::{Reapplied, Reinstated};
 use onsale_api::text::id_text;
 
-use super::{Args, NEW_CODES, Remark, Report, post, record};
+use super::{Args, NEW_CODES, Remark, Report, record};
+use crate::api;
 use crate::client::Client;
 
 /// The order IDs to skip in all events, each with the conflicting event and the reason. A season ticket, which has the
@@ -51,7 +52,7 @@ pub fn reapply(
             allow_new_codes: args.allow_new_codes,
             dry_run,
         };
-        let response = post(client, recorded.event_id, "reapply", &request)?;
+        let response = super::send(client, &api::ReapplyChanges { event_id: recorded.event_id, body: request })?;
         anyhow::Ok(response.unwrap_or_else(|reason| refused(recorded, &reason)))
     };
 

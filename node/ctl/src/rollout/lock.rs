@@ -12,6 +12,7 @@ use onsale_api::requests::LockRollout;
 use onsale_api::responses::NodeList;
 use onsale_auth::secret::random;
 
+use crate::api;
 use crate::client::Client;
 
 const TTL_S: u32 = 45;
@@ -37,7 +38,7 @@ struct Holder {
 
 impl Lock {
     pub fn take(client: &Client) -> anyhow::Result<Lock> {
-        let NodeList { nodes, .. } = client.get("/v1/nodes")?;
+        let NodeList { nodes, .. } = client.send(&api::ListNodes {})?;
         let client = client.with_timeout(REQUEST_TIMEOUT);
         let mut clients = Vec::from_iter(nodes.iter().map(|node| client.for_address(&node.http_address)));
         clients.insert(0, client);
@@ -72,11 +73,11 @@ impl Holder {
     fn lock(&self, ttl_s: u32) -> anyhow::Result<()> {
         let user = std::env::var("USER").unwrap_or_default();
         let holder = format!("{user:.32} process {}", std::process::id()).trim().to_owned();
-        let request = LockRollout { id: self.id.clone(), holder, ttl_s };
+        let request = api::SetRolloutLock { body: LockRollout { id: self.id.clone(), holder, ttl_s } };
         let (deadline, mut last_error) = (Instant::now() + RETRY_TIME, anyhow!("no node responds"));
         while Instant::now() < deadline {
             for client in &self.clients {
-                match client.call("PUT", "/v1/upgrade/lock", &request) {
+                match client.execute(&request) {
                     Ok(()) => return Ok(()),
                     Err(error) if error.downcast_ref::<Problem>().is_some_and(|it| it.is(Reason::Conflict)) => {
                         return Err(error);

@@ -6,14 +6,14 @@ use std::thread;
 use std::time::{Duration, Instant};
 
 use anyhow::bail;
-use onsale_api::platform_problems::{PlatformProblem, PlatformProblems};
+use onsale_api::platform_problems::PlatformProblem;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, GroupList, NodeList, Queue};
 
 use super::scrape::Scrape;
 use crate::catalogue::{Catalogue, start_ms};
 use crate::client::Client;
-use crate::problems;
+use crate::{api, problems};
 
 /// Each event costs two requests per poll.
 pub const EVENTS_MAX: usize = 12;
@@ -83,7 +83,7 @@ impl Poller {
         let at = Instant::now();
         let nodes = self.nodes()?;
         let (client, catalogue) = (&self.client, &self.catalogue);
-        let (entries, other_events) = choose(client.get("/v1/events")?, &self.selected, catalogue)?;
+        let (entries, other_events) = choose(client.send(&api::list_events())?, &self.selected, catalogue)?;
         let (groups, metrics, events) = thread::scope(|scope| {
             let metrics = nodes.nodes.iter().map(|node| {
                 let remote = client.for_address(&node.http_address).with_timeout(METRICS_TIMEOUT);
@@ -94,12 +94,12 @@ impl Poller {
             let events = entries.into_iter();
             let events = events.map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
-            let groups = client.get("/v1/groups");
+            let groups = client.send(&api::ListGroups { query: Default::default() });
             let metrics = metrics.into_iter().map(|(id, task)| (id, join(task)));
             let events = events.into_iter().map(join);
             (groups, metrics.collect(), events.collect())
         });
-        let listed: PlatformProblems = client.get("/v1/problems")?;
+        let listed = client.send(&api::ListProblems { query: Default::default() })?;
         Ok(Sample {
             at,
             url: client.url().to_owned(),
@@ -114,14 +114,14 @@ impl Poller {
 
     /// Lists the nodes, and switches to another one if the current node is unreachable.
     fn nodes(&mut self) -> anyhow::Result<NodeList> {
-        let nodes: NodeList = match self.client.get("/v1/nodes") {
+        let nodes: NodeList = match self.client.send(&api::ListNodes {}) {
             Ok(nodes) => nodes,
             // The node did answer, with an API error, so another node would not help.
             Err(error) if error.is::<Problem>() => return Err(error),
             Err(error) => {
                 let addresses = self.fallbacks.iter();
                 let mut fallbacks = addresses.map(|address| self.client.for_address(address));
-                let reachable = fallbacks.find_map(|client| Some((client.get("/v1/nodes").ok()?, client)));
+                let reachable = fallbacks.find_map(|client| Some((client.send(&api::ListNodes {}).ok()?, client)));
                 let (nodes, client) = reachable.ok_or(error)?;
                 self.client = client;
                 nodes
@@ -168,11 +168,10 @@ fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> anyhow::R
 }
 
 fn fetch_event(client: &Client, entry: EventEntry, catalogue: &Catalogue) -> Event {
-    let path = format!("/v1/events/{}", entry.event_id);
-    let summary = client.get::<EventSummary>(&path);
+    let summary = client.send(&api::get_event(entry.event_id));
     let at = Instant::now();
     let queue = match summary {
-        Ok(_) => client.get_optional("NO_ROOM", &format!("{path}/queue")),
+        Ok(_) => client.send_optional("NO_ROOM", &api::GetQueue { event_id: entry.event_id }),
         Err(_) => Ok(None),
     };
     Event {

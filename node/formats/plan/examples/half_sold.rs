@@ -12,12 +12,13 @@
 use std::fmt::Write as _;
 use std::time::Instant;
 
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId, SeatRef};
+use onsale_core::outcome::{Outcome, SeatRun};
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::Venue;
 use onsale_domain::Sale;
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, PartnerId, SeatRef};
-use onsale_domain::outcome::{Outcome, SeatRun};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::Venue;
+use onsale_domain::command::{Command, Request};
 use onsale_plan::Options;
 
 const RUNS: u64 = 10;
@@ -182,7 +183,7 @@ struct RunResult {
 }
 
 fn sell(venue: &Venue, hall: &Hall, seed: u64) -> Result<RunResult, String> {
-    let sale = Sale::new(venue, SaleRules::default(), seed, onsale_domain::Feature::HIGHEST_LEVEL)
+    let sale = Sale::new(venue, SaleRules::default(), seed, onsale_core::features::Feature::HIGHEST_LEVEL)
         .map_err(|error| format!("{error:?}"))?;
     let mut client = Client { sale, requests: 0 };
     client.apply(Command::OpenSale);

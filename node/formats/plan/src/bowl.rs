@@ -12,13 +12,13 @@ mod tiers;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_domain::venue::Attributes;
+use block::{Block, RowSeats, SEAT_PITCH};
+use onsale_core::venue::Attributes;
+use oval::Oval;
+use tiers::{Tier, tiers};
 
 use super::convention;
 use super::model::{Area, Category, Circle, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};
-use block::{Block, RowSeats, SEAT_PITCH};
-use oval::Oval;
-use tiers::{Tier, tiers};
 
 /// The largest capacity that the generator supports.
 pub const BOWL_SEATS_MAX: u32 = 100_000;

@@ -1,7 +1,7 @@
 //! Naming conventions for features that the plan format lacks. A category's name carries seat attributes, as in `Stalls
 //! [wheelchair]`, and an area's text declares standing places. `lib.rs` documents the keywords.
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 
 /// A parsed category name.
 #[derive(Clone, Debug, PartialEq, Eq)]

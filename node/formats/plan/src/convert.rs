@@ -5,16 +5,16 @@ mod categories;
 mod section;
 mod shapes;
 
-use onsale_domain::venue::Venue;
+use categories::Categories;
+use onsale_core::venue::Venue;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::Message;
+use section::SectionBuilder;
 
 use super::error::PlanError;
 use super::model::{Plan, Point};
 use super::report::{Report, Warnings};
 use super::{Imported, Options, identity, stage};
-use categories::Categories;
-use section::SectionBuilder;
 
 /// The capacity limit of a sale, counting both seats and standing places.
 const PLACES_MAX: u32 = 10_000_000;

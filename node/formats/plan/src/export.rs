@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 use onsale_proto::channel::v1;
 
 use super::model::{Area, Category, Plan, Point, Polygon, Row, Seat, Shape, Size, Text, Zone};

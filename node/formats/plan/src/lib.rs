@@ -1,6 +1,6 @@
 //! Reads, validates, writes and generates seating plans in the JSON format of seats.pretix.eu.
 //!
-//! An import produces a sale's inventory (`onsale_domain::venue::Venue`) and the `SeatMap` that partners draw, or fails as a
+//! An import produces a sale's inventory (`onsale_core::venue::Venue`) and the `SeatMap` that partners draw, or fails as a
 //! whole with the location of the error. The crate does no I/O and knows nothing about events: callers pass it bytes.
 //!
 //! **Plans without extensions work unchanged.** A zone's rows form one section, however far apart they are. Rows with
@@ -49,15 +49,14 @@ mod wheelchairs;
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::venue::Venue;
-use onsale_proto::channel::v1::SeatMap;
-
 pub use bowl::{BOWL_SEATS_MAX, bowl};
 pub use error::{PlanError, toml_error};
 pub use layout::{LayoutError, layout_bytes, layout_from_bytes, pack, unpack};
 pub use model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Zone};
 pub use normalise::{Normalised, normalise};
+use onsale_core::ids::SeatRef;
+use onsale_core::venue::Venue;
+use onsale_proto::channel::v1::SeatMap;
 pub use report::{Duplicate, Renamed, Report};
 pub use sketch::{non_empty, to_plan_json};
 pub use stage::{Stage, StageChoice};

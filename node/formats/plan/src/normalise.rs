@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use onsale_domain::ids::SeatRef;
+use onsale_core::ids::SeatRef;
 use onsale_proto::channel::v1::SeatMap;
 
 use crate::convention::{self, SeatFlags};

@@ -10,8 +10,8 @@ mod matching;
 
 use std::collections::HashSet;
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_core::ids::SeatRef;
+use onsale_core::venue::{RowPlan, SeatPlan, SectionPlan, Venue};
 use onsale_proto::channel::v1::{Row, Seat, SeatMap, Section};
 
 pub use self::changes::{SectionChange, capacity};

@@ -4,7 +4,7 @@
 use std::f64::consts::PI;
 use std::sync::Arc;
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 
 use super::convention;
 use super::model::{Area, Category, Plan, Point, Row, Seat, Shape, Size, Text, Zone};

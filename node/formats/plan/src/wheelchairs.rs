@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 use serde::{Deserialize, Serialize};
 
 use crate::convention::{self, SeatFlags};

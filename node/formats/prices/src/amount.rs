@@ -2,7 +2,7 @@
 
 mod released;
 
-use onsale_domain::price::{AMOUNT_MAX, WHOLE_PPM};
+use onsale_core::price::{AMOUNT_MAX, WHOLE_PPM};
 use onsale_units::currency::signs;
 use onsale_units::{Message, message};
 

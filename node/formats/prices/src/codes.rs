@@ -1,7 +1,7 @@
 //! The promo codes that a price list spells out: those that it gives away, and those that a copy leaves out.
 
-use onsale_domain::price::List;
-use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_core::price::List;
+use onsale_core::promo_codes::{Target, TargetKind};
 use onsale_units::text::Names;
 use toml::de::DeTable;
 

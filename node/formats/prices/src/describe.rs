@@ -1,7 +1,7 @@
 //! Describes parsed fees and rules in English, so that an organiser can check that they mean what was intended.
 
 use jiff::Timestamp;
-use onsale_domain::price::{Fee, FeePer, Kind, Limits, Rule};
+use onsale_core::price::{Fee, FeePer, Kind, Limits, Rule};
 
 use super::PriceList;
 use super::slot::Slot;

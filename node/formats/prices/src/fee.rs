@@ -1,6 +1,6 @@
 //! Reads the fees of a price list.
 
-use onsale_domain::price::{Fee, FeePer};
+use onsale_core::price::{Fee, FeePer};
 
 use super::empty::has_empty_value;
 use super::fields::{Reader, Value};

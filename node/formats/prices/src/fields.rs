@@ -4,7 +4,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use onsale_domain::price::ID_MAX;
+use onsale_core::price::ID_MAX;
 use onsale_units::{Message, message};
 use toml::Spanned;
 use toml::de::{DeTable, DeValue};

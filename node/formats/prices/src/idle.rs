@@ -4,7 +4,7 @@
 //! A rule's *slot* is the weekdays and hours in which a performance must start. The *floor* is the price below which no
 //! discount may take a ticket.
 
-use onsale_domain::price::{Audience, Kind, Limits, List, Rule};
+use onsale_core::price::{Audience, Kind, Limits, List, Rule};
 use onsale_units::slot::SlotStart;
 use onsale_units::{Message, message};
 

@@ -1,5 +1,5 @@
 //! Parses price lists and event policies from TOML, and explains a quote ticket by ticket. All errors in a file are
-//! reported together, with line and column. The crate does no I/O, and the price calculation is in `onsale_domain::price`.
+//! reported together, with line and column. The crate does no I/O, and the price calculation is in `onsale_core::price`.
 //!
 //! Amounts may use local formats: `65`, `"65.00"`, `"65,00 €"` or `"1.234,50"`. Ambiguous ones are rejected. After
 //! parsing, amounts are integers in minor units, never floating point.
@@ -25,8 +25,6 @@ mod rule;
 mod section;
 mod slot;
 
-use onsale_units::Message;
-
 pub use amount::{amount, percent, signed_amount};
 pub use change::{Change, ChangeError};
 pub use codes::{revealing_types, without_codes};
@@ -35,6 +33,7 @@ pub use describe::show_percent;
 pub use empty::check_policy_conditions;
 pub use fields::lowercase_non_ascii;
 pub use list::{Event, PriceList, Unmatched};
+use onsale_units::Message;
 pub use onsale_units::slot::SlotStart;
 pub use quote::{Preview, Quote, QuoteError, QuoteRequest, Quoted, Skipped, TicketRequest, skip_message};
 pub use redact::{is_redacted, redact};

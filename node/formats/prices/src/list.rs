@@ -1,7 +1,7 @@
 //! A parsed price list, which refers to categories and sections by name, and its resolution against an event's plan.
 
 use jiff::civil::DateTime;
-use onsale_domain::price::{AddOnSlots, List};
+use onsale_core::price::{AddOnSlots, List};
 use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use onsale_units::text::{self, Names};

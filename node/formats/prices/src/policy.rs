@@ -14,9 +14,10 @@ mod payments;
 mod questions;
 mod reschedule;
 
-use onsale_domain::ids::PartnerId;
-use onsale_domain::options::EventOptions;
-use onsale_domain::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, ROWS_MAX, TransferPolicy};
+use onsale_core::bounds::ROWS_MAX;
+use onsale_core::ids::PartnerId;
+use onsale_domain::event::options::EventOptions;
+use onsale_domain::event::policy::{AnomalyThresholds, PARTNERS_MAX, Policy, TransferPolicy};
 use onsale_units::Message;
 use onsale_units::slot::SlotStart;
 use toml::de::DeTable;

@@ -2,12 +2,12 @@
 //!
 //! In the domain's types, `kind` is a ticket type.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::price::{
+use onsale_core::ids::ChannelId;
+use onsale_core::price::{
     Basket, List, Price, PriceLocation, PricingError, PurchaseOptions, RuleStock, Scratch, ShortString, Skip, Step,
     TICKETS_MAX, TicketChoice,
 };
-use onsale_domain::sale::Sale;
+use onsale_domain::Sale;
 use onsale_units::text::{Names, fold};
 use onsale_units::{Message, message};
 use schemars::JsonSchema;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
+use onsale_core::price::{Audience, Kind, Rule, TICKETS_MAX, TicketType};
 
 /// Returns why a rule can never apply, and what to change.
 pub(crate) fn contradiction(rule: &Rule, audience: &Audience, types: &[TicketType]) -> Option<String> {

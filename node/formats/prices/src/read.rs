@@ -3,8 +3,9 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::price::{
-    self, CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding, TaxRoundingLevel, Taxes, Terms,
+use onsale_core::price;
+use onsale_core::price::{
+    CATEGORIES_MAX, FEES_MAX, Limits, List, RULES_MAX, TYPES_MAX, TaxRounding, TaxRoundingLevel, Taxes, Terms,
     TicketType,
 };
 use onsale_units::message;

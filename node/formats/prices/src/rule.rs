@@ -7,8 +7,8 @@
 use std::cell::Cell;
 use std::collections::BTreeSet;
 
-use onsale_domain::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
-use onsale_domain::promo_codes::UNLIMITED;
+use onsale_core::price::{Audience, Kind, Limits, Rule, TicketType, WHOLE_PPM};
+use onsale_core::promo_codes::UNLIMITED;
 use onsale_units::text::Names;
 
 use super::empty::has_empty_value;

@@ -1,8 +1,8 @@
 //! Property tests of bundle and group rules: adding a free ticket never raises the total, and neither does merging two
 //! orders. A list with both properties is called *fair* here.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::price::{Basket, List, PriceLocation, PurchaseOptions, Scratch, ShortString, TicketChoice};
+use onsale_core::ids::ChannelId;
+use onsale_core::price::{Basket, List, PriceLocation, PurchaseOptions, Scratch, ShortString, TicketChoice};
 use onsale_prices::PriceList;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};

@@ -4,8 +4,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::check_in;
-use onsale_domain::ticket_numbers::NumberEnding;
+use onsale_core::check_in;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -48,8 +48,8 @@ pub struct OfflineBundle {
 }
 
 /// Returns the hash of a ticket's season code, as 16 hexadecimal digits.
-pub fn season_code_hash(sale: &onsale_domain::Sale, ticket: &onsale_domain::Ticket) -> Option<String> {
-    let key = onsale_domain::import::barcode_key(&sale.season_code(ticket)?);
+pub fn season_code_hash(sale: &onsale_domain::Sale, ticket: &onsale_core::ticket::Ticket) -> Option<String> {
+    let key = onsale_domain::administration::import::barcode_key(&sale.season_code(ticket)?);
     Some(format!("{key:016x}"))
 }
 
@@ -126,7 +126,7 @@ const ENDINGS_MAX: usize = 10;
 
 impl Listed {
     /// Builds the entry for a ticket. The caller fills in `place` and `holder`.
-    pub fn of(sale: &onsale_domain::Sale, ticket: &onsale_domain::Ticket) -> Listed {
+    pub fn of(sale: &onsale_domain::Sale, ticket: &onsale_core::ticket::Ticket) -> Listed {
         let record = sale.ticket_record(ticket.number);
         let record = record.cloned().unwrap_or_default();
         let valid_scans = record.scans.iter().filter(|scan| scan.used_valid_code());

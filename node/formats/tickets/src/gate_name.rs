@@ -1,7 +1,7 @@
 //! Normalises the gate name that a scanner sends, so that it matches a door in the event's entry rules. A gate belongs
 //! to a door if its name starts with the door's.
 
-use onsale_domain::check_in::{CheckInPolicy, Scan};
+use onsale_core::check_in::{CheckInPolicy, Scan};
 use onsale_units::text::{self, Names};
 
 /// Returns the gate name under which a scan is checked and recorded: `North 1` at the door `north` is `north-1`.
@@ -40,7 +40,7 @@ fn ends_word(front: &str, rest: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::check_in::EntryRule;
+    use onsale_core::check_in::EntryRule;
 
     use super::*;
 

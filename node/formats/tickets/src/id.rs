@@ -3,7 +3,7 @@
 use std::fmt;
 use std::str::FromStr;
 
-use onsale_domain::{Ticket, TicketNumber};
+use onsale_core::ticket::{Ticket, TicketNumber};
 
 /// Identifies one issue of a ticket: `1042-3-0-9f3a21` is the third ticket of order 1042, as first issued.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -28,12 +28,12 @@ impl From<&Ticket> for TicketId {
 }
 
 impl TicketId {
-    pub fn fingerprint(order: onsale_domain::ids::OrderId) -> u32 {
+    pub fn fingerprint(order: onsale_core::ids::OrderId) -> u32 {
         (order.0 & FINGERPRINT_MASK) as u32
     }
 
     /// Returns whether the fingerprint matches this order.
-    pub fn matches_order(&self, order: onsale_domain::ids::OrderId) -> bool {
+    pub fn matches_order(&self, order: onsale_core::ids::OrderId) -> bool {
         u128::from(self.fingerprint) == order.0 & FINGERPRINT_MASK
     }
 

@@ -40,7 +40,7 @@ pub(crate) fn readings(text: &str) -> Vec<String> {
 /// Returns the season code that was typed as this text, or else the text.
 pub fn recover_season_code(text: &str) -> String {
     let is_code = |code: &str| {
-        onsale_domain::season::card::is_code(code) && code.bytes().skip(1).all(|it| it.is_ascii_hexdigit())
+        onsale_domain::packages::seasons::card::is_code(code) && code.bytes().skip(1).all(|it| it.is_ascii_hexdigit())
     };
     if is_code(text.trim()) {
         return text.to_owned();

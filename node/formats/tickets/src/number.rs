@@ -4,10 +4,11 @@
 //! event. The last three spell a `NumberEnding`, which a transfer or a reissue changes. They are printed on tickets, so
 //! the calculation must never change.
 
-use onsale_domain::check_in::Reason;
-use onsale_domain::ids::OrderId;
-use onsale_domain::ticket_numbers::{NUMBER_ENDINGS, NumberEnding};
-use onsale_domain::{Sale, TicketNumber};
+use onsale_core::check_in::Reason;
+use onsale_core::ids::OrderId;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::orders::ticket_numbers::{NUMBER_ENDINGS, NumberEnding};
 use sha2::{Digest as _, Sha256};
 
 use crate::letters::{letter, spell_ending};

@@ -6,10 +6,10 @@
 
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
-use onsale_domain::TicketNumber;
-use onsale_domain::check_in::{CheckInPolicy, Scan, normalize_name};
-use onsale_domain::import::barcode_key;
-use onsale_domain::ticket_numbers::NumberEnding;
+use onsale_core::check_in::{CheckInPolicy, Scan, normalize_name};
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::administration::import::barcode_key;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_units::text::{normal_forms, person};
 
 use crate::bundle::{Listed, OfflineBundle, Passage, Passed};

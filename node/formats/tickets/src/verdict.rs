@@ -5,7 +5,7 @@
 //!
 //! The door page repeats it in `node/interfaces/http/console/door/judge.js`, and a browser test compares the two.
 
-use onsale_domain::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
+use onsale_core::check_in::{CheckInPolicy, EntryViolation, Reason, Scan, TicketClass};
 use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -49,7 +49,7 @@ pub enum DocumentError {
 pub enum Claim {
     /// A code whose signature was checked.
     Code(crate::VerifiedCode),
-    Number(onsale_domain::TicketNumber),
+    Number(onsale_core::ticket::TicketNumber),
     /// The ID of a wristband or card.
     Medium(String),
     Name(String),
@@ -69,7 +69,7 @@ impl Claim {
     /// Looks for a code that the event has not signed: an imported barcode or a season code.
     pub fn unsigned_in(sale: &onsale_domain::Sale, text: &str) -> Option<Claim> {
         let Some((number, is_current)) = sale.read_season_code(text) else {
-            return Claim::imported_in(sale, onsale_domain::import::barcode_key(text));
+            return Claim::imported_in(sale, onsale_domain::administration::import::barcode_key(text));
         };
         let Ok(ticket) = sale.ticket(number) else {
             return Some(Claim::Number(number));

@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use onsale_domain::TicketNumber;
+use onsale_core::ticket::TicketNumber;
 use onsale_tickets::rotating::{fill, password};
 use onsale_tickets::{CodeError, EventKey, TicketId, signed, svg};
 use serde_json::Value;

@@ -72,7 +72,7 @@ fn scanner_handles_tickets_issued_before_and_after_its_bundle() {
 
 #[test]
 fn unlisted_ticket_needs_inspection_if_rules_depend_on_its_section() {
-    let rule = onsale_domain::check_in::EntryRule { sections: vec![0], ..Default::default() };
+    let rule = onsale_core::check_in::EntryRule { sections: vec![0], ..Default::default() };
     let tickets = vec![Listed { id: id("1-1-0").to_string(), section: Some(0), ..Listed::default() }];
     let ways = vec![onsale_tickets::bundle::Way(rule)];
     let contents = Kit { orders: 1, tickets, ways, ..key().code_keys().to_bundle() };
@@ -117,7 +117,7 @@ fn names_media_and_numbers_are_found_as_people_type_them() {
 fn real_name_event_asks_for_an_id_check_and_refuses_nameless_tickets() {
     let scanner = scanner_for(true);
     let check = |place| {
-        let claim = Claim::Number(onsale_domain::TicketNumber { order: 0, place });
+        let claim = Claim::Number(onsale_core::ticket::TicketNumber { order: 0, place });
         scanner.decide(&claim, &Passage::default())
     };
     assert!(check(0).passes && check(0).advice.contains("document"));
@@ -142,7 +142,7 @@ fn rotating_only_ticket_refuses_its_static_code() {
 
 #[test]
 fn number_that_follows_from_a_revoked_barcode_does_not_admit() {
-    use onsale_domain::ticket_numbers::NumberEnding::{Keyed, Public};
+    use onsale_domain::orders::ticket_numbers::NumberEnding::{Keyed, Public};
 
     let ticket = id("1-1-2");
     let number_endings = vec!["CDF".into(), "BBC".into()];
@@ -153,7 +153,7 @@ fn number_that_follows_from_a_revoked_barcode_does_not_admit() {
     let found = scanner.decide(&Claim::Number(ticket.number), &Passage::default());
     let endings = [Keyed { value: 443 }, Keyed { value: 1 }, Public { generation: 2 }, Keyed { value: 2 }];
     let reasons = endings.map(|ending| {
-        let typed = TicketId::current_number(7, ticket.number, onsale_domain::ids::OrderId(0xabcd), ending);
+        let typed = TicketId::current_number(7, ticket.number, onsale_core::ids::OrderId(0xabcd), ending);
         scanner.number_refusal(&typed, &found).map(|it| it.reason).unwrap_or_default()
     });
     assert_eq!(reasons, ["", "revoked", "revoked", "invalid"]);

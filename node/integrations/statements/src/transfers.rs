@@ -9,9 +9,10 @@ pub(crate) mod references;
 use std::io;
 
 use jiff::civil::Date;
-use onsale_domain::Money;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::organiser::bank::{Excerpt, Reason, Status, Transfer};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::{Excerpt, Reason, Status};
 
 use self::book::{Draft, Transfers};
 use crate::{Options, Row, statement, time};

@@ -1,9 +1,10 @@
 //! Each booking counts once in the bank book, and doubt leaves it open.
 
-use onsale_domain::Money;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::organiser::bank::Reason::{self, *};
-use onsale_domain::organiser::bank::{EventOrder, Excerpt, Transfer};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::Reason::*;
+use onsale_domain::reconciliation::bank::{EventOrder, Excerpt, Reason};
 use onsale_statements::transfers::book::{Decision, Draft, ManualEntry, Transfers};
 use onsale_statements::transfers::lines::{keys, lines};
 use onsale_statements::{Options, statement};

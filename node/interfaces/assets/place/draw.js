@@ -1,4 +1,4 @@
-// The draw of a lobby, recomputed: the same rules as `actors/domain/src/waiting_room/shuffle.rs`, `permutation.rs` and
+// The draw of a lobby, recomputed: the same rules as `actors/core/src/waiting_room/shuffle.rs`, `permutation.rs` and
 // `merkle.rs`.
 
 import { sha256, sipHash } from "./hashes.js";

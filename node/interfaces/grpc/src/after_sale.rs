@@ -11,10 +11,11 @@ mod terms;
 mod waitlist;
 
 use onsale_actors::codec::answer::AnswerDetail;
-use onsale_domain::after_sale::TicketIndexKey;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Sale, TicketNumber};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::orders::TicketIndexKey;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::Rpc;
@@ -99,7 +100,7 @@ fn list_offers(
     let buyer = (!message.buyer.is_empty()).then(|| violations.buyer("buyer", &message.buyer));
     violations.finish(()).map_err(status::bad_request)?;
     let mut numbers: Box<dyn Iterator<Item = TicketNumber> + '_> = match buyer {
-        Some(key) => Box::new(sale.resale_turns_of(partner, onsale_domain::ids::BuyerId(key))),
+        Some(key) => Box::new(sale.resale_turns_of(partner, onsale_core::ids::BuyerId(key))),
         None => Box::new(sale.tickets_indexed_under(TicketIndexKey::Offered, from)),
     };
     let offers = numbers.by_ref().take(OFFERS_MAX).filter_map(|number| {

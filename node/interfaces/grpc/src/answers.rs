@@ -2,10 +2,10 @@
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::{self, NewAnswer, QuestionAnswer};
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::organiser::customers::NodeCall;
-use onsale_domain::questions::{Question, QuestionKind};
+use onsale_domain::customers::NodeCall;
+use onsale_domain::event::questions::{Question, QuestionKind};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::{Checkout, EncryptedCommand};
 use onsale_engine::shops::is_own_shop;

@@ -5,12 +5,13 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use onsale_actors::codec::answer::AnswerDetail;
-use onsale_domain::basket::{Basket, BasketPart, EVENTS_MAX};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::orders::{Money, Payment};
+use onsale_core::price::{AMOUNT_MAX, ShortString};
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use onsale_domain::price::{AMOUNT_MAX, ShortString};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Money, Payment};
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
+use onsale_domain::packages::baskets::EVENTS_MAX;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;

@@ -1,7 +1,7 @@
 //! Keeps the metadata and the authenticated caller of a request, so that further requests can be made on its behalf.
 
-use onsale_domain::Payment;
-use onsale_domain::buyer_limits::BuyerCheck;
+use onsale_core::orders::Payment;
+use onsale_domain::holds::buyer_limits::BuyerCheck;
 use onsale_proto::channel::v1 as pb;
 use tonic::metadata::MetadataMap;
 use tonic::{Extensions, Request};

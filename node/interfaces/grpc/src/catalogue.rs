@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue::{self, InvalidField, Viewer};
 use onsale_engine::routing::EventEntry;

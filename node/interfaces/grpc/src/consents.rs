@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::{Criterion, Field};
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::consents::Reach;
+use onsale_domain::customers::consents::Reach;
 use onsale_engine::customers::marketing::{Record, read_withdrawal_token, withdrawal_token};
 use onsale_engine::customers::{Customers, Unavailable};
 use onsale_engine::privacy::MasterKeys;

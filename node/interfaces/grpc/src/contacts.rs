@@ -1,11 +1,11 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
 use onsale_auth::Caller;
-use onsale_domain::buyer_limits::elsewhere::Purchase;
-use onsale_domain::buyer_limits::{BuyerCheck, Inbox};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
+use onsale_domain::holds::buyer_limits::elsewhere::Purchase;
+use onsale_domain::holds::buyer_limits::{BuyerCheck, Inbox};
 use onsale_engine::customers::Customers;
 use onsale_engine::customers::limits::Excess;
 use onsale_engine::input::{Checkout, EncryptedCommand, HasPersonalData as _, ToRecord, Violations};

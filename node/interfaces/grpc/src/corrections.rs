@@ -1,8 +1,8 @@
 //! `GetContact`, `CorrectContact` and `DisownOrder`: the calls with which a shop deals with a wrong email address.
 
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
 use onsale_engine::input::Violations;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};

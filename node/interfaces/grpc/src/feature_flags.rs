@@ -1,6 +1,6 @@
 //! `GetFlags`: the feature flags that are enabled for a buyer, from this node's copy of the cluster map.
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::feature_flags::Buyer;
 use onsale_engine::input::Violations;
 use onsale_proto::channel::v1::{FailureReason, Flag, GetFlagsRequest, GetFlagsResponse};

@@ -2,9 +2,10 @@
 //! of skipping orders when that history was rewound.
 
 use onsale_cluster::Cluster;
-use onsale_cluster::types::Term;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::{OrderCursor, Sale};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::OrderCursor;
+use onsale_domain::Sale;
+use onsale_map::Term;
 use tonic::Status;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
@@ -82,19 +83,20 @@ impl Position {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::command::PaymentReference;
-    use onsale_domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
-    use onsale_domain::order::{Order, OrderState};
-    use onsale_domain::outcome::{SeatRun, SeatRuns};
-    use onsale_domain::rules::SaleRules;
-    use onsale_domain::venue::{SectionPlan, Venue};
+    use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId};
+    use onsale_core::order::{Order, OrderState};
+    use onsale_core::outcome::{SeatRun, SeatRuns};
+    use onsale_core::payment_reference::PaymentReference;
+    use onsale_core::rules::SaleRules;
+    use onsale_core::venue::{SectionPlan, Venue};
 
     use super::*;
 
     /// Reads the feed of a sale that has these orders.
     fn read_feed(text: &str, takeover: Term, orders: &[u128]) -> (Vec<u128>, String) {
         let sections = vec![SectionPlan::General { capacity: 9, category: 0 }];
-        let sale = Sale::new(&Venue { sections }, SaleRules::default(), 0, onsale_domain::Feature::HIGHEST_LEVEL);
+        let sale =
+            Sale::new(&Venue { sections }, SaleRules::default(), 0, onsale_core::features::Feature::HIGHEST_LEVEL);
         let mut state = sale.unwrap().export();
         state.orders.extend(orders.iter().map(|&id| Order {
             id: OrderId(id),

@@ -4,11 +4,11 @@ use std::time::Duration;
 
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::gift_cards::{CardView, FindCards};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
+use onsale_domain::money::gift_cards::{CardView, FindCards};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::EncryptedCommand;
 use onsale_engine::routing::peer::ReaderIdentity;

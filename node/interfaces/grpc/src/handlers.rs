@@ -7,7 +7,7 @@ use std::sync::Arc;
 use futures::future::{BoxFuture, Either};
 use futures::stream::{self, BoxStream};
 use futures::{StreamExt as _, TryStreamExt as _};
-use onsale_proto::{ALL_PARTNER_METHODS, Rpc};
+use onsale_proto::{PARTNER_METHODS, Rpc};
 use prost::Message;
 use tonic::body::Body;
 use tonic::server::{Grpc, ServerStreamingService};
@@ -46,7 +46,7 @@ struct Handler {
 
 impl Handlers {
     pub fn new(bytes_max: usize) -> Handlers {
-        Handlers { handlers: vec![None; ALL_PARTNER_METHODS.len()], bytes_max }
+        Handlers { handlers: vec![None; PARTNER_METHODS.len()], bytes_max }
     }
 
     /// Makes a method of `service` the handler of its request's rpc. `respond` is [`unary`] or [`streaming`].

@@ -4,13 +4,14 @@
 //! *trip* covers consecutive legs. A *group* is a set of buyers whose orders stand only if enough of them join in time.
 
 use onsale_api::time_zone::Zone;
-use onsale_domain::after_sale::GroupStage;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
-use onsale_domain::inventory::Trip;
-use onsale_domain::price::PurchaseOptions;
-use onsale_domain::product::{Product, ProductKind};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{Availability, Sale};
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
+use onsale_core::inventory::Trip;
+use onsale_core::price::PurchaseOptions;
+use onsale_core::product::{Product, ProductKind};
+use onsale_core::rejection::Rejection;
+use onsale_core::seating::Availability;
+use onsale_domain::Sale;
+use onsale_domain::orders::GroupStage;
 use onsale_engine::input::{Violations, read_trip};
 use onsale_engine::performance::Performance;
 use onsale_engine::slots::{Date, sections_for_day};

@@ -3,12 +3,11 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::Person;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::price::List;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::{InvoiceAmounts, InvoiceItem, InvoiceLine};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::invoicing::{Document, Source};
-use onsale_domain::organiser::invoices::History;
-use onsale_domain::price::List;
+use onsale_domain::money::invoicing::archive::History;
+use onsale_domain::money::invoicing::{Document, InvoiceAmounts, InvoiceItem, InvoiceLine, Source};
 use onsale_engine::customers::Customers;
 use onsale_engine::invoices::document_id;
 use onsale_engine::privacy::Decryptor;

@@ -80,7 +80,7 @@ use onsale_auth::pass::PassKeys;
 use onsale_auth::risk::{RiskScorer, Rules};
 use onsale_auth::{Authenticator, Caller, JoinLimiter, OrganiserScope, RateLimit};
 use onsale_cluster::components::WallClock;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
 use onsale_engine::gateway::{EntryPoint, Gateway};
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{READER_HEADER, ReaderIdentity};
@@ -93,9 +93,10 @@ use tonic::Status;
 
 /// The conversion of partners' bytes into command records, exposed so that it can be fuzzed without a node.
 pub mod records {
-    pub use crate::session::split::{SaleBatch, Splitter, TruncatedCall, count};
     pub use onsale_auth::pass::NoPassKeys;
     pub use onsale_engine::input::{CallerIdentity, ToRecord};
+
+    pub use crate::session::split::{SaleBatch, Splitter, TruncatedCall, count};
 }
 
 use self::call::RequestHead;

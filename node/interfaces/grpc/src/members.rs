@@ -1,9 +1,9 @@
 //! `CheckMember`: finds a verified buyer's memberships, and applies one to a hold.
 
+use onsale_core::ids::{HoldId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::memberships::{Card, Term};
+use onsale_domain::promotions::memberships::{Card, Term};
 use onsale_engine::customers::{Customers, Unavailable, address_key};
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;

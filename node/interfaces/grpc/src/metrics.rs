@@ -6,7 +6,7 @@
 use std::sync::OnceLock;
 use std::time::Duration;
 
-use onsale_proto::{ALL_PARTNER_METHODS as PARTNER_METHODS, partner_method};
+use onsale_proto::{PARTNER_METHODS, partner_method};
 use prometheus::{
     Histogram, HistogramVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Registry,
     register_histogram_vec_with_registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
@@ -62,6 +62,50 @@ const RARE_SERVICES: [&str; 14] = [
     "/onsale.channel.v1.AfterSaleService/",
     "/onsale.channel.v1.SeasonService/",
     "/onsale.channel.v1.WebhookService/",
+];
+
+/// The rpcs whose gauge is created by their first call, to save time series. Users expect the others from the start.
+const LAZY_GAUGES: [&str; 40] = [
+    "accept_gift",
+    "announce_shop",
+    "attach_referral",
+    "change_waitlist_place",
+    "check_member",
+    "confirm_consent",
+    "correct_contact",
+    "create_webhook",
+    "delete_webhook",
+    "disown_order",
+    "exchange_date",
+    "find_orders",
+    "get_basket",
+    "get_contact",
+    "get_invoices",
+    "get_renewal",
+    "get_statement",
+    "get_waitlist_place",
+    "give_back_gift",
+    "hold_add_ons",
+    "join_batch",
+    "list_consents",
+    "list_revoked_tokens",
+    "list_webhooks",
+    "multiplex",
+    "offer_gift",
+    "probe_sales",
+    "quote_date_exchange",
+    "read_feed",
+    "recall_gift",
+    "redeliver_webhook",
+    "report_visits",
+    "revoke_token",
+    "rotate_webhook_secret",
+    "set_answers",
+    "start_basket_payment",
+    "test_webhook",
+    "update_webhook",
+    "watch_feed",
+    "withdraw_consent",
 ];
 
 /// An index into `PARTNER_METHODS` followed by `OTHERS`.
@@ -152,7 +196,6 @@ pub struct RpcMetrics {
     durations: HistogramVec,
     seconds: [OnceLock<Histogram>; METHOD_COUNT],
     gauges: IntGaugeVec,
-    /// The gauge of an rpc that was added after release 0.3 is created by its first call.
     in_flight: [OnceLock<IntGauge>; METHOD_COUNT],
     connections: IntGauge,
     session_messages: IntCounter,
@@ -200,7 +243,7 @@ impl RpcMetrics {
             }),
             durations: seconds,
             in_flight: std::array::from_fn(|at| {
-                if (onsale_proto::PARTNER_METHODS.len()..PARTNER_METHODS.len()).contains(&at) {
+                if LAZY_GAUGES.contains(&labels[at]) {
                     return OnceLock::new();
                 }
                 in_flight.with_label_values(&[labels[at]]).into()

@@ -16,7 +16,7 @@ use http_body_util::{BodyExt as _, Full};
 use hyper::header::{AUTHORIZATION, HeaderValue};
 use onsale_auth::Caller;
 use onsale_cluster::components::ClientIdentity;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::routing::LeaderLocation;
 use onsale_proto::channel::v1::multiplex_service_server::MultiplexService;
 use onsale_proto::channel::v1::{MultiplexCall, MultiplexRequest, MultiplexResponse, MultiplexResult};
@@ -172,7 +172,7 @@ impl Calls {
 
     /// Returns the request by which the call would have arrived alone.
     fn request(&self, call: &MultiplexCall) -> Result<hyper::Request<Body>, Status> {
-        let methods = &onsale_proto::ALL_PARTNER_METHODS;
+        let methods = &onsale_proto::PARTNER_METHODS;
         let Some(method) = methods.iter().position(|it| it.path == call.path).filter(|it| carries(*it)) else {
             return Err(status::unimplemented(
                 "UNKNOWN_METHOD",

@@ -1,10 +1,10 @@
 //! `GetOffer`: an event with its all-in prices, the tickets left for the caller, and the conditions of buying.
 
+use onsale_core::ids::{ChannelId, SaleId};
+use onsale_core::inventory::Inventory;
+use onsale_core::price::TicketType;
 use onsale_domain::Sale;
-use onsale_domain::ids::{ChannelId, SaleId};
-use onsale_domain::inventory::Inventory;
-use onsale_domain::price::TicketType;
-use onsale_domain::vault::Term;
+use onsale_domain::orders::vault::Term;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::catalogue;
 use onsale_engine::offer::Offer;
@@ -78,7 +78,7 @@ async fn read(
         }
         Location::Local(replica) => {
             let (channel, skip_archive) = (reader.channel, message.skip_archive);
-            let member = onsale_domain::price::ShortString::new(&message.member).unwrap_or_default();
+            let member = onsale_core::price::ShortString::new(&message.member).unwrap_or_default();
             let day = SlotDay::read(port, id, message.slot_day.as_deref())?;
             // With `skip_archive`, an archived sale is not loaded. Its cached summary is used, without any tickets.
             let read = replica.read_or_cached(
@@ -157,7 +157,7 @@ fn from_sale(sale: &Sale, channel: ChannelId, now_ms: u64) -> pb::SaleOffer {
             xxh3_128(terms.as_bytes()) as u64
         }),
         providers: Vec::from_iter(sale.bank_transfer_offer(now_ms).map(|terms| pb::ProviderOffer {
-            name: onsale_domain::Payment::BANK_TRANSFER.to_owned(),
+            name: onsale_core::orders::Payment::BANK_TRANSFER.to_owned(),
             kind: "bank_transfer".to_owned(),
             pay_within_ms: terms.within_ms,
         })),
@@ -242,7 +242,7 @@ fn add_node_settings(offer: &mut pb::SaleOffer, event: &pb::Event, partners: &Pa
     offer.takes_opt_in = offer.sends_email;
     destinations.retain(|name| !offer.rotating_code_only && notifier.carries_paper(name));
     crate::season::events::add_to(offer, event.event_id, partners);
-    offer.basket_events_max = onsale_domain::basket::EVENTS_MAX as u32;
+    offer.basket_events_max = onsale_domain::packages::baskets::EVENTS_MAX as u32;
     offer.apple_wallet = wallets.signer.is_some() && !offer.rotating_code_only;
     offer.google_wallet = wallets.google_api.is_some();
 }

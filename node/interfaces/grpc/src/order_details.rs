@@ -5,13 +5,15 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::Person;
-use onsale_domain::after_sale::{EventStatus, GroupStage};
-use onsale_domain::command::TicketActions;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::SeasonStatus;
-use onsale_domain::vault::Envelope;
-use onsale_domain::{Sale, Ticket};
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::Ticket;
+use onsale_domain::Sale;
+use onsale_domain::customers::TicketActions;
+use onsale_domain::orders::GroupStage;
+use onsale_domain::orders::season_part::SeasonStatus;
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::after_sale::EventStatus;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::shops::is_own_shop;

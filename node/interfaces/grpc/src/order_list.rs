@@ -9,8 +9,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::vault::Origin;
+use onsale_core::rejection::Rejection;
+use onsale_domain::orders::vault::Origin;
 use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Search};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;

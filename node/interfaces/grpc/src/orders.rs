@@ -6,7 +6,7 @@ use futures::stream::BoxStream;
 use futures::{StreamExt as _, TryStreamExt as _};
 use onsale_actors::SaleHandle;
 use onsale_cluster::Cluster;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 pub(crate) use onsale_engine::order_message::{extras, order_message, with_premium};
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_proto::channel::v1::sales_service_client::SalesServiceClient;

@@ -4,10 +4,10 @@ use std::sync::Arc;
 
 use onsale_api::defaults::PARTNER_CALLS_PER_S;
 use onsale_auth::{OverLimit, RateLimit};
-use onsale_cluster::map::KeptDefault;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
 use onsale_engine::routing::Router;
 use onsale_engine::shops::is_own_shop;
+use onsale_map::KeptDefault;
 
 pub(crate) struct PartnerLimit {
     limit: RateLimit<PartnerId>,

@@ -4,8 +4,8 @@ use std::borrow::Cow;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::Money;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_core::orders::Money;
 use onsale_engine::input::Violations;
 use onsale_engine::performance::Performance;
 use onsale_engine::providers::{self, PageOptions, Provider, built_in};
@@ -46,7 +46,7 @@ impl Page {
             let confirmed_ms = partners.clock.confirmed_ms();
             partners.clock.now_ms().saturating_sub(confirmed_ms) / 10_000 * 10_000
         };
-        let transfer = onsale_domain::Payment::BANK_TRANSFER;
+        let transfer = onsale_core::orders::Payment::BANK_TRANSFER;
         if request.provider.eq_ignore_ascii_case(transfer) {
             request.provider = transfer.into();
             return violations.finish(Page { provider: None, event_id: request.event_id, options, clock_gap_ms });

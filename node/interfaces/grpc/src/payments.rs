@@ -5,8 +5,8 @@ mod sandbox;
 
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_actors::codec::payment;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1::payments_service_server::PaymentsService;
 use onsale_proto::channel::v1::{

@@ -4,7 +4,7 @@ use futures::future::BoxFuture;
 use hyper::http::uri::PathAndQuery;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
-use onsale_proto::{ALL_PARTNER_METHODS, Rpc, partner_method};
+use onsale_proto::{PARTNER_METHODS, Rpc, partner_method};
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
@@ -44,6 +44,6 @@ fn send(channel: PeerChannel, method: usize, codec: Codec, request: Request<Outg
     Box::pin(async move {
         let mut grpc = tonic::client::Grpc::new(channel).max_decoding_message_size(bytes_max);
         grpc.ready().await.map_err(|error| Status::unknown(format!("Service was not ready: {error}")))?;
-        grpc.unary(request, PathAndQuery::from_static(ALL_PARTNER_METHODS[method].path), codec).await
+        grpc.unary(request, PathAndQuery::from_static(PARTNER_METHODS[method].path), codec).await
     })
 }

@@ -5,7 +5,7 @@ use onsale_api::shedding::Class::{Browsing, Holds, Payments, Polls, Watching};
 use onsale_auth::role::Right;
 use onsale_domain::command::CommandKind;
 use onsale_proto::channel::v1::session_call::Call;
-use onsale_proto::{ALL_PARTNER_METHODS, partner_method as rpc};
+use onsale_proto::{PARTNER_METHODS, partner_method as rpc};
 
 /// The conditions for calling an rpc.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -139,9 +139,9 @@ const fn row(method: usize) -> Policy {
     Policy { right, scope, class }
 }
 
-/// The policies in the order of `ALL_PARTNER_METHODS`, computed at compile time.
-pub static POLICIES: [Policy; ALL_PARTNER_METHODS.len()] = {
-    let mut policies = [row(0); ALL_PARTNER_METHODS.len()];
+/// The policies in the order of `PARTNER_METHODS`, computed at compile time.
+pub static POLICIES: [Policy; PARTNER_METHODS.len()] = {
+    let mut policies = [row(0); PARTNER_METHODS.len()];
     let mut method = 1;
     while method < policies.len() {
         policies[method] = row(method);

@@ -1,12 +1,12 @@
 //! `PricesService`: price lists, and quotes that also explain which pricing rules were skipped.
 
 use onsale_api::prices::{price_message, skip_reason};
-use onsale_domain::PriceList;
-use onsale_domain::ids::{BuyerId, ChannelId, SaleId};
-use onsale_domain::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::QuoteQuery;
-use onsale_domain::shared_codes::Allowance;
+use onsale_core::ids::{BuyerId, ChannelId, SaleId};
+use onsale_core::orders::PriceList;
+use onsale_core::price::{FeePer, PriceLocation, PurchaseOptions, Skip, Step, TICKETS_MAX};
+use onsale_core::promo_codes::shared::Allowance;
+use onsale_core::rejection::Rejection;
+use onsale_domain::event::QuoteQuery;
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
 use onsale_engine::shared_codes;

@@ -6,12 +6,11 @@ use std::collections::BTreeMap;
 
 use futures::future::try_join_all;
 use onsale_cluster::Cluster;
-use onsale_cluster::map::SaleState;
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::Router;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_map::{GroupId, NodeId, ROOT_GROUP, SaleState};
 use onsale_proto::channel::v1::{FailureReason, ProbeSalesRequest};
 use tokio::time::Instant;
 use tonic::{Request, Status};

@@ -3,9 +3,9 @@
 use std::sync::Arc;
 
 use onsale_auth::Caller;
-use onsale_cluster::map::Map;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::profile::Profile;
+use onsale_map::Map;
 use onsale_proto::channel::v1::{
     FailureReason, GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse,
 };

@@ -5,7 +5,7 @@ use std::time::Duration;
 use onsale_actors::SaleHandle;
 use onsale_actors::sale::ReadFailure;
 use onsale_auth::OrganiserScope;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;

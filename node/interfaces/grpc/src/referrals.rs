@@ -2,11 +2,11 @@
 //! it only checks the codes.
 
 use onsale_actors::normalization::find_referral;
-use onsale_domain::after_sale::TEXT_MAX;
+use onsale_core::ids::{HoldId, SaleId};
+use onsale_domain::administration::policy_query::GetPolicy;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::policy::query::GetPolicy;
-use onsale_domain::referrals::GetReferralCodes;
+use onsale_domain::money::referrals::GetReferralCodes;
+use onsale_domain::sale::after_sale::TEXT_MAX;
 use onsale_engine::exchanges;
 use onsale_engine::input::Violations;
 use onsale_proto::channel::v1 as pb;

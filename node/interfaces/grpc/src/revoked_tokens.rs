@@ -2,13 +2,12 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
-use onsale_cluster::level;
-use onsale_cluster::map::{TokenId, TokenScope};
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
 use onsale_engine::input::Violations;
 use onsale_engine::revocations::NotRevoked;
+use onsale_log::v1::TokenKind;
+use onsale_map::{TokenId, TokenScope, level};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::log::v1::TokenKind;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 

@@ -46,7 +46,7 @@ macro_rules! add_handlers {
         })+
         const LISTED: &[&str] = &[$($(stringify!($unary),)+ $(stringify!($stream),)?)+];
         // `Session` and `Multiplex` take a stream of requests, and keep their generated servers.
-        const _: () = assert!(LISTED.len() + 2 == onsale_proto::ALL_PARTNER_METHODS.len(), "list each rpc once");
+        const _: () = assert!(LISTED.len() + 2 == onsale_proto::PARTNER_METHODS.len(), "list each rpc once");
     };
 }
 

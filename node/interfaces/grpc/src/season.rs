@@ -13,8 +13,8 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::try_join_all;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::season::queries::GetRenewal;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_domain::packages::seasons::queries::GetRenewal;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1 as pb;

@@ -5,8 +5,8 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 use onsale_actors::codec::command::place_hold::SEATS_MAX;
-use onsale_domain::ids::SaleId;
-use onsale_domain::outcome::SeatRuns;
+use onsale_core::ids::SaleId;
+use onsale_core::outcome::SeatRuns;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
 use onsale_plan::labels::{Labels, Place};
 use onsale_proto::channel::v1 as pb;

@@ -13,9 +13,9 @@ use onsale_cluster::DateLayer;
 use onsale_cluster::components::InboundConnection;
 use onsale_engine::routing::Router;
 use onsale_engine::wait_times::WaitTimes;
+use onsale_log::peer::v1::vault_service_server::VaultServiceServer;
 use onsale_proto::channel::v1::multiplex_service_server::MultiplexServiceServer;
 use onsale_proto::channel::v1::session_service_server::SessionServiceServer;
-use onsale_proto::cluster::v1::vault_service_server::VaultServiceServer;
 use tonic::body::Body;
 use tonic::service::{Routes, RoutesBuilder};
 use tonic_health::ServingStatus;
@@ -125,10 +125,10 @@ async fn run(partners: Partners, incoming: Connections<'_>) -> Result<(), ServeF
 }
 
 fn partner_service_names() -> BTreeSet<&'static str> {
-    onsale_proto::ALL_PARTNER_METHODS.iter().filter_map(|method| method.path.split('/').nth(1)).collect()
+    onsale_proto::PARTNER_METHODS.iter().filter_map(|method| method.path.split('/').nth(1)).collect()
 }
 
-/// Returns the services that reflection lists. Messages of other packages can be looked up, but their services are hidden.
+/// Returns the services that reflection lists.
 fn service_names() -> BTreeSet<&'static str> {
     let standard =
         ["grpc.health.v1.Health", "grpc.reflection.v1.ServerReflection", "grpc.reflection.v1alpha.ServerReflection"];

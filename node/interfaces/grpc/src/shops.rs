@@ -2,8 +2,8 @@
 
 use onsale_api::privacy::Person;
 use onsale_engine::input::Violations;
+use onsale_log::peer::v1::RelayShopRequest;
 use onsale_proto::channel::v1::{AnnounceShopRequest, AnnounceShopResponse};
-use onsale_proto::cluster::v1::RelayShopRequest;
 use tonic::{Request, Status};
 
 use crate::{Port, status};

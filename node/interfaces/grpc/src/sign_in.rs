@@ -1,7 +1,7 @@
 //! `SendLink`: emails a shop's sign-in link, whether or not the address has any orders.
 
 use onsale_api::privacy::Person;
-use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_engine::input::Violations;
 use onsale_engine::notifier::{NotQueued, SignInEmail};
 use onsale_engine::sellers::hides_draft;

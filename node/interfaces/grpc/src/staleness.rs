@@ -3,7 +3,7 @@
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, pending};
 use onsale_actors::SaleHandle;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tonic::Status;
 
 use crate::{Port, status};

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_auth::Caller;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_proto::channel::v1::FailureReason;
 use tonic::Status;
 

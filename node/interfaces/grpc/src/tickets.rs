@@ -6,14 +6,15 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_auth::secret::random;
-use onsale_domain::after_sale::TicketRecord;
-use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::PriceWithList;
-use onsale_domain::ticket_numbers::NumberEnding;
-use onsale_domain::vault::Envelope;
-use onsale_domain::{Sale, TicketNumber};
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::event::PriceWithList;
+use onsale_domain::orders::TicketRecord;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
+use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_engine::seat_names::SeatNames;
@@ -50,7 +51,7 @@ struct OrderTickets {
 
 /// A ticket whose `message` has only its trip and times so far.
 struct Draft {
-    ticket: onsale_domain::Ticket,
+    ticket: onsale_core::ticket::Ticket,
     record: TicketRecord,
     number_ending: NumberEnding,
     seats: Vec<SeatRef>,
@@ -62,8 +63,8 @@ impl OrderTickets {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let tickets = sale.tickets(id)?;
-        let holder = |it: &onsale_domain::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
-        let draft = |ticket: onsale_domain::Ticket| {
+        let holder = |it: &onsale_core::ticket::Ticket| Some((it.number, sale.holder(it.number)?.clone()));
+        let draft = |ticket: onsale_core::ticket::Ticket| {
             let section = ticket.place.section;
             let product = sale.product_of_ticket(&ticket);
             let (gift_card_code, gift_card_value) = sale.sold_gift_card(&ticket).unwrap_or_default();

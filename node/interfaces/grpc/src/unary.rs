@@ -6,7 +6,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::answer::{Answer, AnswerDetail, decode};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::gateway::Gateway;
 use onsale_engine::trace::CallSpan;
 use tokio::sync::oneshot;

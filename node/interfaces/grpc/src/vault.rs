@@ -5,12 +5,12 @@ use std::sync::Arc;
 use onsale_engine::master_key;
 use onsale_engine::privacy_search::leader::fetch_local;
 use onsale_engine::routing::Router;
-use onsale_proto::channel::v1::FailureReason;
-use onsale_proto::cluster::v1::vault_service_server::VaultService;
-use onsale_proto::cluster::v1::{
+use onsale_log::peer::v1::vault_service_server::VaultService;
+use onsale_log::peer::v1::{
     FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse, RelayShopRequest,
     RelayShopResponse,
 };
+use onsale_proto::channel::v1::FailureReason;
 use tonic::{Request, Response, Status};
 
 use crate::status;

@@ -3,9 +3,9 @@
 use std::collections::BTreeMap;
 
 use futures::future::join_all;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::visits::{REPORT_EVENTS_MAX, Visits};
+use onsale_domain::customers::visits::{REPORT_EVENTS_MAX, Visits};
 use onsale_engine::customers::Customers;
 use onsale_engine::input::Violations;
 use onsale_engine::sellers::SellerRule;

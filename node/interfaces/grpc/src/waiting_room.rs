@@ -18,11 +18,11 @@ use onsale_actors::codec::answer::Answer;
 use onsale_api::rejection;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, Claims};
+use onsale_core::ids::{SaleId, VisitorId};
+use onsale_core::outcome::Done;
+use onsale_core::rejection::Rejection;
+use onsale_core::waiting_room::shuffle;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{SaleId, VisitorId};
-use onsale_domain::outcome::Done;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::waiting_room::shuffle;
 use onsale_engine::input::{self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::trace::CallSpan;
@@ -37,6 +37,10 @@ use onsale_proto::channel::v1::{
 use tokio::time::Instant;
 use tonic::{Request, Response, Status};
 
+pub(crate) use self::captcha::CaptchaCheck;
+pub use self::captcha::CaptchaError;
+pub use self::entry::Refusal;
+pub use self::reader::Rooms;
 use self::watchers::Watchers;
 use crate::call::Call;
 use crate::meter::CallMeter;
@@ -44,11 +48,6 @@ use crate::metrics::Method;
 use crate::reads::{self, Consistency, Location};
 use crate::stream_end::partner_stream_end;
 use crate::{CallCategory, Partners, contacts, deadline, peer, status, unary};
-
-pub(crate) use self::captcha::CaptchaCheck;
-pub use self::captcha::CaptchaError;
-pub use self::entry::Refusal;
-pub use self::reader::Rooms;
 
 /// The maximum number of visitors in one request.
 pub(crate) const VISITORS_MAX: usize = 1000;

@@ -1,8 +1,8 @@
 //! `WebhookService`: a partner manages the URLs to which its feed is sent.
 
 use onsale_auth::{Caller, Refused};
-use onsale_cluster::map::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
 use onsale_engine::webhooks::{Requests, WebhookError};
+use onsale_map::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
 use onsale_proto::channel::v1::webhook_service_server::WebhookService;
 use onsale_proto::channel::v1::{self as pb, FailureReason};
 use prost::Message as _;

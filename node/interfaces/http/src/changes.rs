@@ -8,16 +8,16 @@ use actix_web::HttpResponse;
 use actix_web::http::header::CACHE_CONTROL;
 use bytes::Bytes;
 use futures::StreamExt as _;
+use onsale_api::operations::events::lifecycle::WatchSeats;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{self, Feed};
 use onsale_auth::shares::Permit;
-use schemars::JsonSchema;
-use serde::Deserialize;
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, timeout, timeout_at};
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::{Call, Handled, Response};
+use crate::call::{Handled, HttpCall, Response};
+use crate::route_table::Handlers;
 
 /// Changes are batched for this long, because a busy event changes faster than a client can redraw.
 const BATCH_WINDOW: Duration = Duration::from_millis(100);
@@ -27,18 +27,14 @@ const KEEP_ALIVE: Duration = Duration::from_secs(10);
 /// The messages buffered for a slow client. When the buffer is full, the feed stalls and is eventually compacted.
 pub(crate) const QUEUE_LEN: usize = 4;
 
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct ChangesQuery {
-    /// The last revision that the caller received.
-    from: u64,
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add::<WatchSeats>(watch);
 }
 
-pub async fn watch(call: Call) -> Response {
-    let event_id = call.event_id()?;
-    let query: ChangesQuery = call.query()?;
+async fn watch(call: HttpCall) -> Response {
+    let WatchSeats { event_id, query } = call.operation()?;
     let permit = permit(&call)?;
-    let feed = call.run(move |admin| async move { admin.watch_seats(event_id, query.from).await });
+    let feed = call.run(move |admin| async move { admin.events.watch_seats(event_id, query.from).await });
     let feed = match feed.await? {
         Handled::Local(feed) => feed,
         Handled::Remote(response) => return Ok(response),
@@ -54,7 +50,7 @@ pub async fn watch(call: Call) -> Response {
 }
 
 /// Acquires one of the node's permits for open streams.
-pub fn permit(call: &Call) -> Result<Permit, Problem> {
+pub fn permit(call: &HttpCall) -> Result<Permit, Problem> {
     let caller = call.caller()?;
     let permit = call.app.feeds.take(caller.tenant(), &caller.key_id);
     permit.map_err(|limit| {

@@ -9,50 +9,41 @@ mod outcome;
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
 
+use actix_web::http::StatusCode;
 use actix_web::http::header::{
     ACCEPT, ACCEPT_LANGUAGE, CACHE_CONTROL, CONTENT_SECURITY_POLICY, COOKIE, LOCATION, REFERRER_POLICY, SET_COOKIE,
     USER_AGENT,
 };
-use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder};
-use onsale_admin::Checkout;
+use onsale_api::operations::money::payments::{OpenPaymentPage, ReturnFromProvider, ReturnFromProviderByForm};
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::page::{self, Pages};
+use onsale_money::checkout::Checkout;
 use onsale_payments::account::{NextAction, is_internal};
 use onsale_payments::link::Link;
 use onsale_units::url::encode_location;
 
 use crate::call::{Response, task_failed};
-use crate::route_table::RouteTable;
+use crate::route_table::Handlers;
 use crate::state::AppState;
 
-const RETURN_PATH: &str = "/payments/{provider}/back/{link}";
 /// The cookie that stores the shop's return URL. That URL is not sent to providers, because their requests must be
 /// reproducible from the log alone.
 const SHOP_COOKIE: &str = "onsale_shop";
 /// How often a QR code page or a waiting page reloads.
 const REFRESH_S: u32 = 4;
 
-#[rustfmt::skip] // A table.
-pub fn routes(routes: &mut RouteTable) {
-    routes.public(Method::GET, "/payments/{provider}/page/{link}", |route| route.to(send_to_provider))
-        .file_response("text/html")
-        .summary("Sends a buyer to a payment provider with a redirect, a form or a QR code. \
-             StartPayment returns this URL.");
-    routes.public(Method::GET, RETURN_PATH, |route| route.to(return_to_shop))
-        .file_response("text/html")
-        .summary("Records the payment of a buyer who returns from a provider, and redirects to the shop.");
-    routes.public(Method::POST, RETURN_PATH, |route| route.to(redirect_to_get))
-        .file_response("text/html")
-        .summary("Redirects a buyer who returns from a provider with a form POST to a GET of the \
-             same URL.");
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add_public::<OpenPaymentPage>(|route| route.to(send_to_provider));
+    handlers.add_public::<ReturnFromProvider>(|route| route.to(return_to_shop));
+    handlers.add_public::<ReturnFromProviderByForm>(|route| route.to(redirect_to_get));
 }
 
 /// Returns the provider account and the verified link that the path refers to.
 fn resolve_link(request: &HttpRequest, app: &AppState) -> Option<(Checkout, Link)> {
     let param = |name| request.match_info().get(name).unwrap_or("");
-    let account = app.admin.checkout(param("provider"))?;
+    let account = app.admin.money.checkout(param("provider"))?;
     let link = account.real.verify_link(param("link"))?;
     Some((account, link))
 }
@@ -70,8 +61,8 @@ fn invalid_link(request: &HttpRequest, app: &AppState) -> Response {
 
 fn pages_for(request: &HttpRequest, app: &AppState, language: &str) -> Pages {
     let accepted = request.headers().get(ACCEPT_LANGUAGE).and_then(|it| it.to_str().ok());
-    let pages = Pages::for_buyer(app.admin.languages(), language, accepted.unwrap_or_default());
-    Pages { is_test_copy: app.admin.map().is_copy(), ..pages }
+    let pages = Pages::for_buyer(app.admin.node.languages(), language, accepted.unwrap_or_default());
+    Pages { is_test_copy: app.admin.node.map().is_copy(), ..pages }
 }
 
 async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response {
@@ -93,7 +84,7 @@ async fn send_to_provider(request: HttpRequest, app: Data<AppState>) -> Response
         link.purchase.phone = buyer_address(&request);
     }
     let (admin, task_account, task_link) = (Arc::clone(&app.admin), account.clone(), link.clone());
-    let start = async move { admin.start_payment(&task_account, &task_link).await };
+    let start = async move { admin.money.start_payment(&task_account, &task_link).await };
     let next_step = match app.runtime.spawn(start).await.map_err(task_failed)? {
         Ok(next_step) => next_step,
         Err(problem) => return Ok(failure_page(&pages, &problem, &link.back)),
@@ -177,7 +168,7 @@ async fn return_to_shop(request: HttpRequest, app: Data<AppState>) -> Response {
         .find(|link| link.terms == terms && !link.back.is_empty());
     let (admin, provider, payment) = (Arc::clone(&app.admin), Arc::clone(&account.real), terms.id);
     // If this fails, the webhook or the payment worker records the payment later, so the buyer is redirected anyway.
-    let record_payment = async move { admin.record_return(&account, terms).await };
+    let record_payment = async move { admin.money.record_return(&account, terms).await };
     let is_unpaid = matches!(app.runtime.spawn(record_payment).await, Ok(Ok(true)));
     // PayPal returns a buyer who cancels with a token and without a payer.
     let query = request.query_string();

@@ -85,7 +85,7 @@ fn respond(request: &HttpRequest, name: &str, bytes: Option<Bytes>) -> Result<Ht
 }
 
 fn is_copy(request: &HttpRequest) -> bool {
-    request.app_data::<Data<AppState>>().is_some_and(|app| app.admin.map().is_copy())
+    request.app_data::<Data<AppState>>().is_some_and(|app| app.admin.node.map().is_copy())
 }
 
 /// The style sheets show the attribute, so the mark needs no script and no network.

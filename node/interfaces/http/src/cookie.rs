@@ -3,15 +3,15 @@
 use actix_web::HttpRequest;
 use actix_web::http::Method;
 use actix_web::http::header::COOKIE;
-use onsale_admin::Admin;
 use onsale_api::problem::{Problem, Reason};
+use onsale_platform::Subjects;
 
 /// A page from another origin cannot send this header. It may still make the browser send the cookie, because
 /// `SameSite` ignores ports.
 const CONSOLE_HEADER: &str = "x-onsale-console";
 
 /// Returns the token in this cluster's cookie.
-pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Option<&'r str> {
+pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Subjects) -> Option<&'r str> {
     // Another application's cookie on this host may not be valid UTF-8.
     let cookies = request.headers().get_all(COOKIE).flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
     let cookies: Vec<_> = cookies.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('=')).collect();
@@ -19,7 +19,7 @@ pub(crate) fn session_token<'r>(request: &'r HttpRequest, admin: &Admin) -> Opti
         return None;
     }
     let find = |wanted: &String| cookies.iter().find(|(name, _)| name == wanted);
-    admin.cookie_names().iter().find_map(find).map(|(_, token)| *token)
+    admin.team.cookie_names().iter().find_map(find).map(|(_, token)| *token)
 }
 
 pub(crate) fn is_from_console(request: &HttpRequest) -> bool {

@@ -1,21 +1,15 @@
-//! Serves the check-in app for door staff: its page, its service worker, and the ticket list that it uses offline.
+//! Serves the check-in app for door staff: its page and its service worker.
 //!
 //! The page loads the console's files from below `/gate/`, because a service worker's scope is a prefix of the path.
-
-use std::sync::Arc;
 
 use actix_web::http::header::{CACHE_CONTROL, CONTENT_SECURITY_POLICY, HeaderValue};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
-use onsale_admin::box_office::door_list::{DoorQuery, DoorUpdate};
-use onsale_auth::role::Right::CheckTickets;
 use serde_json::json;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::call::{Call, Response};
+use crate::call::Response;
 use crate::console;
-use crate::policy::needs;
-use crate::route_table::RouteTable;
 use crate::state::AppState;
 
 /// Unlike the console's policy, this one allows workers and a manifest.
@@ -26,22 +20,6 @@ const PAGE: &str = "door/index.html";
 
 /// The prefixes of the files that the page needs offline.
 const CACHED: [&str; 7] = ["door/", "camera/", "api.js", "detail.js", "dom.js", "fluent.js", "text.js"];
-
-#[rustfmt::skip] // A table.
-pub fn routes(routes: &mut RouteTable) {
-    routes.get("/v1/events/{event_id}/gate/updates", needs(CheckTickets).all_orders(true), updates)
-        .query::<DoorQuery>().response::<DoorUpdate>()
-        .summary("Returns the offline bundle in pages, with buyers' names, and then only its changes.");
-}
-
-async fn updates(call: Call) -> Response {
-    let (event_id, query) = (call.event_id()?, call.query::<DoorQuery>()?);
-    let (lists, key) = (Arc::clone(&call.app.door_lists), call.app.make_key());
-    let update = call.reply(move |admin| async move { lists.update(&admin, event_id, key, query).await });
-    let mut response = update.await?;
-    response.headers_mut().insert(CACHE_CONTROL, HeaderValue::from_static("no-store"));
-    Ok(response)
-}
 
 pub async fn page(request: HttpRequest) -> Response {
     let mut response = console::serve(&request, PAGE)?;
@@ -56,7 +34,7 @@ pub(crate) async fn service_worker(app: Data<AppState>) -> HttpResponse {
     urls.extend(texts.names().map(|name| format!("console/{name}")));
     let contents = names.into_iter().filter_map(console::content);
     let contents = contents.chain(texts.names().filter_map(|name| texts.content(&name)));
-    let hash = contents.fold(app.admin.map().is_copy().into(), |hash, content| xxh3_64_with_seed(&content, hash));
+    let hash = contents.fold(app.admin.node.map().is_copy().into(), |hash, content| xxh3_64_with_seed(&content, hash));
     let build = json!({ "version": format!("{hash:x}"), "urls": urls });
     let source = include_str!("../console/door/service-worker.js");
     HttpResponse::Ok()

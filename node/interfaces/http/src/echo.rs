@@ -25,7 +25,7 @@ pub fn configure(config: &mut ServiceConfig) {
 }
 
 async fn serve(request: HttpRequest, app: Data<AppState>, payload: Payload) -> HttpResponse {
-    if !app.admin.is_echo_token(request.match_info().query("token")) {
+    if !app.admin.platform.is_echo_token(request.match_info().query("token")) {
         return refusal();
     }
     if request.match_info().query("name") == "live" {
@@ -49,7 +49,7 @@ async fn serve(request: HttpRequest, app: Data<AppState>, payload: Payload) -> H
 pub(crate) fn of_webhook(request: &HttpRequest, app: &AppState, body: &[u8]) -> Option<HttpResponse> {
     let rest = body.strip_prefix(Echo::WEBHOOK_PREFIX.as_bytes())?;
     let (token, _) = str::from_utf8(rest).ok()?.split_once('"')?;
-    Some(if app.admin.is_echo_token(token) { echo(request, app, body) } else { refusal() })
+    Some(if app.admin.platform.is_echo_token(token) { echo(request, app, body) } else { refusal() })
 }
 
 fn refusal() -> HttpResponse {
@@ -67,7 +67,7 @@ fn echo(request: &HttpRequest, app: &AppState, body: &[u8]) -> HttpResponse {
     }
     response.insert_header((CACHE_CONTROL, "no-store")).json(Echo {
         serial: u128::from_le_bytes(serial).to_string(),
-        now_ms: app.admin.now_ms(),
+        now_ms: app.admin.node.now_ms(),
         peer: request.peer_addr().map(|it| it.ip()),
         client: crate::checkout::buyer_address(request),
         cdn_client: text("cf-connecting-ip").or(text("true-client-ip")),

@@ -17,7 +17,7 @@ pub(crate) async fn refuse_requests(
 ) -> Result<ServiceResponse<BoxBody>, Error> {
     let (app, path) = (request.app_data::<Data<AppState>>(), request.path());
     // A door would take the offline bundle of a replaced history for a current one.
-    if let Some(stop) = app.and_then(|app| app.admin.sales_stop())
+    if let Some(stop) = app.and_then(|app| app.admin.platform.sales_stop())
         && path.starts_with("/v1/events")
         && (!request.method().is_safe() || path.ends_with("/gate/bundle") || path.ends_with("/gate/updates"))
     {

@@ -2,15 +2,15 @@
 
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
-use onsale_api::operation::Health;
+use onsale_api::call::Health;
+use onsale_api::operation::needs;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::ClockState;
 use onsale_auth::role::Right;
 use prometheus::{Encoder as _, TextEncoder};
 use serde_json::{Value, json};
 
-use crate::call::{Call, Response, credential};
-use crate::policy::needs;
+use crate::call::{HttpCall, Response, credential};
 use crate::state::AppState;
 
 pub(crate) async fn alive() -> HttpResponse {
@@ -18,18 +18,21 @@ pub(crate) async fn alive() -> HttpResponse {
 }
 
 pub async fn ready(app: Data<AppState>) -> Response {
-    let health = app.admin.health();
+    let health = app.admin.node.health();
     // A node that is excluded from the cluster reports that instead, because its migration cannot end.
-    if let (None, Some(notice)) = (&health.stranger, app.admin.migration_notice()) {
+    if let (None, Some(notice)) = (&health.stranger, app.admin.platform.migration_notice()) {
         return Err(Problem::new(Reason::NotReady, notice));
     }
-    if let Some(notice) =
-        app.admin.recovery_notice().filter(|_| health.stranger.is_none() && app.admin.is_recovering_by_itself())
+    if let Some(notice) = app
+        .admin
+        .platform
+        .recovery_notice()
+        .filter(|_| health.stranger.is_none() && app.admin.node.is_recovering_by_itself())
     {
         return Err(Problem::new(Reason::NotReady, notice));
     }
     let mut body = readiness(health)?;
-    if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.clock_state() {
+    if let state @ (ClockState::Provisional | ClockState::Disagrees) = app.admin.node.clock_state() {
         body["clock"] = json!(state);
     }
     Ok(HttpResponse::Ok().json(body))
@@ -59,9 +62,9 @@ fn readiness(health: Health) -> Result<Value, Problem> {
 }
 
 pub async fn metrics(request: HttpRequest, app: Data<AppState>) -> Response {
-    let has_metrics_key = credential(&request, &app.admin).is_ok_and(|key| app.admin.is_metrics_key(key.trim()));
-    if app.admin.metrics_need_key(crate::proxy::is_local(&request)) && !has_metrics_key {
-        Call::require(&request, needs(Right::ReadNodes))?;
+    let has_metrics_key = credential(&request, &app.admin).is_ok_and(|key| app.admin.team.is_metrics_key(key.trim()));
+    if app.admin.team.metrics_need_key(crate::proxy::is_local(&request)) && !has_metrics_key {
+        HttpCall::require(&request, needs(Right::ReadNodes))?;
     }
     let mut text = Vec::new();
     TextEncoder::new()

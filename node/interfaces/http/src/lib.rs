@@ -1,104 +1,42 @@
 //! The cluster API over HTTP, the health and metrics endpoints, and the files of the console.
 //!
-//! Each feature's file adds its routes to one table (`route_table`). Handlers run on actix-web's workers and hand their
-//! work to the main runtime (`call`), where `onsale_admin` does it.
+//! The router follows from the declared operations (`route_table`). A request is authorised on one of actix-web's
+//! workers (`call`), and its use case runs on the main runtime.
 
-mod accounting;
-mod after_sale;
-mod agents;
-mod answers;
-mod attendance;
-mod audit;
-mod backup;
-mod badges;
-mod bank_transfers;
-mod box_office;
 mod call;
-mod catalogue;
 mod changes;
 mod check_in;
-mod checklist;
 mod checkout;
-mod clock;
 mod console;
 mod console_texts;
 mod cookie;
-mod customers;
 mod door;
 mod echo;
 mod emails;
 mod events;
-mod feature_flags;
 mod fence;
-mod forecast;
-mod gift_cards;
-mod hall_move;
-mod halls;
 mod health;
-mod imports;
-mod invoices;
-mod layout;
-mod leases;
-mod ledger;
 mod listener;
 mod live;
 mod login;
-mod mail_server;
-mod mailings;
-mod marketing;
-mod master_key;
-mod members;
 mod metrics;
 mod migration;
-mod moves;
 mod nodes;
 mod openapi;
-mod orders;
 mod pairing;
-mod partners;
-mod payment_accounts;
 mod payments;
 mod peer_paths;
 mod policy;
-mod prices;
-mod privacy;
-mod problems;
-mod products;
-mod profile;
-mod promo_codes;
-mod promotion;
 mod proxy;
 mod recovery;
-mod refunds;
-mod reinstate;
-mod reports;
-mod revision;
 mod revocation;
 mod route_table;
 mod routes;
-mod safety;
-mod search;
-mod seasons;
-mod seats;
 mod second_factor;
-mod section_status;
-mod series;
 mod session;
-mod shedding;
-mod slots;
 mod sso;
-mod standby;
 mod state;
-mod statement;
 mod team;
-mod terms;
-mod tickets;
-mod till;
-mod transactions;
-mod undelivered;
-mod upgrade;
-mod uploads;
-mod waiting_room;
 
 use std::io;
 use std::net::SocketAddr;
@@ -107,22 +45,16 @@ use std::time::Duration;
 
 use actix_web::dev::{Server, ServerHandle};
 use actix_web::web;
-use onsale_admin::Admin;
-use onsale_cluster::components::Net;
 use onsale_cluster::socket::listen;
-use onsale_engine::forward::HttpForwarder;
 use onsale_engine::trace::Tracer;
+use onsale_platform::Subjects;
 use onsale_tls::Tls;
 use tokio::runtime::Handle;
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
 
-use self::state::AppState;
-
-pub use self::call::recording::Recording;
 pub use self::console_texts::CATALOGUE;
-pub use self::policy::Policy;
-pub use self::routes::policies;
+use self::state::AppState;
 
 const SHUTDOWN_TIMEOUT: Duration = Duration::from_secs(3);
 
@@ -156,13 +88,12 @@ pub enum HttpFailure {
 }
 
 impl Http {
-    /// Binds the address and starts serving. Call it on the main runtime, which will run the handlers' work.
+    /// Binds the address and starts serving. HttpCall it on the main runtime, which will run the handlers' work.
     /// It also serves `decrypted`, a loopback listener for the requests of the built-in HTTPS, which never uses TLS.
     pub fn start(
         decrypted: Option<std::net::TcpListener>,
         settings: Settings,
-        admin: Arc<Admin>,
-        net: Arc<dyn Net>,
+        admin: Arc<Subjects>,
         registry: prometheus::Registry,
     ) -> Result<Http, HttpFailure> {
         let bind_error = |source| HttpFailure::Bind { address: settings.address.clone(), source };
@@ -172,13 +103,13 @@ impl Http {
         let app = web::Data::new(AppState::new(
             admin,
             Handle::current(),
-            HttpForwarder::new(net),
             settings.plan_bytes_max,
             registry,
             stopped,
             settings.tracer,
             settings.seed,
         )?);
+        routes::handlers().assert_complete_with(&app.routes);
         let mut server =
             Server::build().workers(settings.workers).disable_signals().shutdown_timeout(SHUTDOWN_TIMEOUT.as_secs());
         let shutdown = server.graceful_shutdown_signal();

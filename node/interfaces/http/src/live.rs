@@ -9,52 +9,28 @@ use actix_web::HttpResponse;
 use actix_web::http::header::CACHE_CONTROL;
 use bytes::Bytes;
 use futures::{StreamExt as _, stream};
-use onsale_admin::Admin;
-use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::call::{Answer, Caller, Refusal};
+use onsale_api::operations::events::live::FollowTopics;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{self, Feed};
 use onsale_auth::role::Right;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use onsale_platform::Subjects;
+use serde::Serialize;
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::{Call, Handled, Response};
+use crate::call::{Handled, HttpCall, Response};
 use crate::changes::{self, QUEUE_LEN};
-use crate::policy::needs;
-use crate::route_table::RouteTable;
+use crate::route_table::Handlers;
 
 const HEARTBEAT: Duration = Duration::from_secs(1);
 /// Seat changes are batched into one message per tick.
 const TICK: Duration = Duration::from_millis(100);
 const CHANGES_MAX: usize = 20_000;
 
-pub fn routes(routes: &mut RouteTable) {
-    routes
-        .get("/v1/live", needs(Right::ReadEvents).organiser_scoped(), follow)
-        .query::<LiveQuery>()
-        .streams::<responses::Seats>("seats")
-        .streams::<responses::Changes>("changes")
-        .streams::<responses::EventSummary>("event")
-        .streams::<Option<responses::Queue>>("queue")
-        .streams::<responses::NodeList>("nodes")
-        .streams::<u64>("beat")
-        .summary(
-            "Streams an event's seats, counts and waiting room, and node status. Resumes from \
-             Last-Event-ID.",
-        );
-}
-
-#[derive(Default, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-struct LiveQuery {
-    /// A comma-separated list of `seats:ID`, `event:ID`, `queue:ID` and `nodes`, all for the same event. Seats start
-    /// with a snapshot, and send another if the client falls too far behind. Other topics are sent in full when they
-    /// change.
-    topics: String,
-    /// The last seat revision that the client received.
-    from: Option<u64>,
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add::<FollowTopics>(follow);
 }
 
 #[derive(Debug, Default, PartialEq, Eq)]
@@ -96,7 +72,7 @@ impl Topics {
         Ok(topics)
     }
 
-    fn check_access(&self, admin: &Admin, caller: &Operator) -> Result<(), Problem> {
+    fn check_access(&self, admin: &Subjects, caller: &Caller) -> Result<(), Problem> {
         if self.nodes && (caller.organiser.is_some() || !caller.role.may(Right::ReadNodes)) {
             return Err(Problem::new(
                 Reason::Forbidden,
@@ -104,14 +80,14 @@ impl Topics {
                  limited to an organiser",
             ));
         }
-        if self.queue && admin.agent_of(caller).is_some() {
-            return Err(onsale_admin::box_office::counter::not_for_agents());
+        if self.queue && admin.node.agent_of(caller).is_some() {
+            return Err(onsale_box_office::counter::not_for_agents());
         }
         if let Some(event_id) = self.event_id {
-            admin.check_agent_event(caller, event_id)?;
+            admin.team.check_agent_event(caller, event_id)?;
         }
         match (self.event_id, &caller.organiser) {
-            (Some(event_id), Some(organiser)) => admin.check_event_owner(event_id, organiser),
+            (Some(event_id), Some(organiser)) => admin.node.check_event_owner(event_id, organiser),
             _ => Ok(()),
         }
     }
@@ -119,9 +95,9 @@ impl Topics {
 
 /// The state of one client's stream.
 struct Live {
-    admin: Arc<Admin>,
+    admin: Arc<Subjects>,
     topics: Topics,
-    caller: Operator,
+    caller: Caller,
     feed: Feed,
     /// The latest message of each topic that is sent in full, to suppress duplicates.
     last_sent: BTreeMap<&'static str, String>,
@@ -129,8 +105,8 @@ struct Live {
     pending: String,
 }
 
-async fn follow(call: Call) -> Response {
-    let query: LiveQuery = call.query()?;
+async fn follow(call: HttpCall) -> Response {
+    let FollowTopics { query } = call.operation()?;
     let topics = Topics::parse(&query.topics)?;
     topics.check_access(&call.app.admin, &call.caller()?)?;
     let last_event_id = call.request.headers().get("last-event-id");
@@ -185,7 +161,7 @@ impl Live {
                     // The event may have passed to another organiser.
                     self.topics.check_access(&self.admin, &self.caller)?;
                     self.poll_topics().await?;
-                    self.pending += &message("beat", None, &self.admin.now_ms());
+                    self.pending += &message("beat", None, &self.admin.node.now_ms());
                 }
                 _ = ticks.tick(), if batch.is_some() => {
                     if let Some(changes) = batch.take() {
@@ -220,23 +196,23 @@ impl Live {
             return Ok(());
         };
         if let Some(from) = from
-            && let Ok(feed) = self.admin.watch_seats(event_id, from).await
+            && let Ok(feed) = self.admin.events.watch_seats(event_id, from).await
         {
             self.feed = feed;
             return Ok(());
         }
-        let seats = self.admin.read_seats(event_id, false).await?;
+        let seats = self.admin.events.read_seats(event_id, false).await?;
         self.pending += &message("seats", Some(seats.revision), &seats);
-        self.feed = self.admin.watch_seats(event_id, seats.revision).await?;
+        self.feed = self.admin.events.watch_seats(event_id, seats.revision).await?;
         Ok(())
     }
 
     /// Reads every topic except seats, and queues a message for each one that has changed.
     async fn poll_topics(&mut self) -> Answer<()> {
         if let Some(event_id) = self.topics.event_id {
-            self.admin.check_not_stale(event_id)?;
+            self.admin.events.check_not_stale(event_id)?;
             if self.topics.queue {
-                match self.admin.read_queue(event_id).await {
+                match self.admin.events.read_queue(event_id).await {
                     Err(Refusal::Problem(problem)) if problem.reason == "NO_ROOM" => {
                         // The event has no waiting room, which is sent as `null`.
                         self.push_if_changed("queue", &())
@@ -245,12 +221,12 @@ impl Live {
                 }
             }
             if self.topics.event {
-                let summary = self.admin.summary_for(&self.caller, event_id).await?;
+                let summary = self.admin.events.summary_for(&self.caller, event_id).await?;
                 self.push_if_changed("event", &summary);
             }
         }
         if self.topics.nodes {
-            self.push_if_changed("nodes", &self.admin.list_nodes());
+            self.push_if_changed("nodes", &self.admin.platform.list_nodes());
         }
         Ok(())
     }

@@ -3,83 +3,43 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use actix_web::http::Method;
 use actix_web::http::header::{AUTHORIZATION, CACHE_CONTROL};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_api::operations::team::login::{ExchangeKey, Grant, Granted, LogIn, LogInWithPassword, NotGranted};
 use onsale_api::problem::Problem;
 use onsale_api::responses::LoggedIn;
 use onsale_api::text::time_text;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
 
 use crate::call::{Body, Response, task_failed};
-use crate::route_table::RouteTable;
+use crate::route_table::Handlers;
 use crate::state::AppState;
 
 /// A user's token lasts for a working day. A program can fetch a new one at any time, so its token is short-lived.
 pub(crate) const SESSION_TTL: Duration = Duration::from_secs(12 * 3600);
 const OAUTH_TTL: Duration = Duration::from_secs(600);
 
-#[rustfmt::skip] // A table.
-pub fn routes(routes: &mut RouteTable) {
-    routes.public(Method::POST, "/v1/log-in", |route| route.to(log_in))
-        .body::<LogIn>().response::<LoggedIn>()
-        .summary("Exchanges a username and password for a token.");
-    routes.public(Method::POST, "/oauth/token", |route| route.to(exchange))
-        .body_as::<Grant>("application/x-www-form-urlencoded").response::<Granted>().error_response::<NotGranted<'_>>(400).error_response::<NotGranted<'_>>(401)
-        .summary("Exchanges an API key for a token (OAuth 2.0 client credentials). Errors use the \
-             format of RFC 6749.");
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add_public::<LogInWithPassword>(|route| route.to(log_in));
+    handlers.add_public::<ExchangeKey>(|route| route.to(exchange));
 }
 
-#[derive(Deserialize, Serialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub(crate) struct LogIn {
-    pub name: String,
-    pub password: String,
-    /// For a user with a second factor: a code from the authenticator app, or a recovery code.
-    pub code: Option<String>,
-}
-
-pub async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
+async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
     // The error must not quote the body, which contains a password.
     let LogIn { name, password, code } = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
-    let admin = Arc::clone(&app.admin);
+    let team = Arc::clone(&app.admin.team);
     let work =
-        app.runtime.spawn(async move { admin.log_in(&name, password, code.as_deref(), SESSION_TTL, false).await });
+        app.runtime.spawn(async move { team.log_in(&name, password, code.as_deref(), SESSION_TTL, false).await });
     let (token, ends_ms) = work.await.map_err(task_failed)??;
     Ok(no_store().json(LoggedIn { token, ends_at: time_text(ends_ms) }))
 }
 
-#[derive(Deserialize, JsonSchema)]
-struct Grant {
-    grant_type: String,
-    #[serde(default)]
-    client_id: String,
-    #[serde(default)]
-    client_secret: String,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct Granted {
-    access_token: String,
-    token_type: &'static str,
-    /// The token's lifetime in seconds.
-    expires_in: u64,
-}
-
-#[derive(Serialize, JsonSchema)]
-struct NotGranted<'a> {
-    error: &'a str,
-    error_description: &'a str,
-}
-
 /// Implements the client credentials grant (RFC 6749, section 4.4), with a key's ID as `client_id` and the key as
 /// `client_secret`.
-pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
+async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let Ok(grant) = serde_urlencoded::from_bytes::<Grant>(&body) else {
         return Ok(oauth_error(400, "invalid_request", "grant_type is missing"));
     };
@@ -89,11 +49,11 @@ pub async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Bod
     let header = request.headers().get(AUTHORIZATION);
     let authorization = header.and_then(|value| value.to_str().ok());
     let (client_id, secret) = authorization.and_then(parse_basic).unwrap_or((grant.client_id, grant.client_secret));
-    let admin = Arc::clone(&app.admin);
-    let work = app.runtime.spawn(async move { admin.exchange(&client_id, &secret, OAUTH_TTL).await });
+    let team = Arc::clone(&app.admin.team);
+    let work = app.runtime.spawn(async move { team.exchange(&client_id, &secret, OAUTH_TTL).await });
     match work.await.map_err(task_failed)? {
         Ok((token, ends_ms)) => {
-            let expires_in = ends_ms.saturating_sub(app.admin.now_ms()) / 1000;
+            let expires_in = ends_ms.saturating_sub(app.admin.node.now_ms()) / 1000;
             Ok(no_store().json(Granted { access_token: token, token_type: "Bearer", expires_in }))
         }
         Err(problem) if problem.status == 401 => Ok(oauth_error(401, "invalid_client", &problem.detail)),

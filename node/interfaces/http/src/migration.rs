@@ -29,7 +29,7 @@ pub(crate) async fn refuse_requests(
     next: Next<impl MessageBody + 'static>,
 ) -> Result<ServiceResponse<BoxBody>, Error> {
     let app = request.app_data::<Data<AppState>>();
-    if let Some(notice) = app.and_then(|app| app.admin.migration_notice())
+    if let Some(notice) = app.and_then(|app| app.admin.platform.migration_notice())
         && !is_served(request.path())
     {
         let response = Problem::new(Reason::NotReady, notice).error_response();

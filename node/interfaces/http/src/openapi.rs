@@ -1,4 +1,4 @@
-//! Generates the OpenAPI 3.1 document from the route table and the handlers' request and response types.
+//! Generates the OpenAPI 3.1 document from the declared operations.
 //! `node/interfaces/http/openapi.json` is the checked-in copy.
 
 #[cfg(test)]
@@ -7,15 +7,14 @@ mod generators;
 #[cfg(test)]
 mod manual;
 
-use actix_web::http::Method;
+use onsale_api::operation::{Description, Docs};
+use onsale_api::operations;
 use onsale_api::problem::Problem;
 use onsale_auth::role::Role;
 use onsale_units::message::MessageId;
 use schemars::SchemaGenerator;
 use schemars::generate::SchemaSettings;
 use serde_json::{Value, json};
-
-use crate::route_table::{Endpoint, RouteDocs, RouteTable};
 
 const SCHEMAS: &str = "/components/schemas";
 /// The temporary location of request schemas. They are generated separately, because a struct has different required
@@ -33,11 +32,11 @@ struct Schemas {
 }
 
 /// Returns the document as it is published.
-pub(crate) fn text(table: &RouteTable) -> String {
-    generators::publish(document(table))
+pub(crate) fn text() -> String {
+    generators::publish(document())
 }
 
-fn document(table: &RouteTable) -> Value {
+fn document() -> Value {
     let settings_at =
         |path: &'static str| SchemaSettings::draft2020_12().with(|settings| settings.definitions_path = path.into());
     let mut schemas = Schemas {
@@ -45,10 +44,10 @@ fn document(table: &RouteTable) -> Value {
         outputs: settings_at(SCHEMAS).for_serialize().into_generator(),
     };
     let (mut paths, mut tags) = (json!({}), Vec::new());
-    for route in table.iter() {
-        let method = route.method.as_str().to_lowercase();
-        paths[route.path][&method] = operation(route, &mut schemas);
-        tags.push(json!({ "name": route.docs.tag }));
+    for (tag, route) in operations::all() {
+        let method = route.method.to_lowercase();
+        paths[route.path][&method] = operation(tag, &route, &mut schemas);
+        tags.push(json!({ "name": tag }));
     }
     tags.dedup();
     let problem = schemas.outputs.subschema_for::<Problem>();
@@ -88,12 +87,12 @@ fn document(table: &RouteTable) -> Value {
     document
 }
 
-fn operation(route: &Endpoint, schemas: &mut Schemas) -> Value {
-    let RouteDocs { tag, summary, bodies, responses, .. } = &route.docs;
+fn operation(tag: &str, route: &Description, schemas: &mut Schemas) -> Value {
+    let Docs { bodies, responses, .. } = &route.docs;
     let mut operation = json!({
-        "operationId": operation_id(&route.method, route.path),
+        "operationId": operation_id(route.method, route.path),
         "tags": [tag],
-        "summary": summary,
+        "summary": route.summary,
         "parameters": parameters(route, &mut schemas.inputs),
         "responses": { "default": { "$ref": "#/components/responses/Problem" } },
     });
@@ -127,13 +126,13 @@ fn operation(route: &Endpoint, schemas: &mut Schemas) -> Value {
 }
 
 /// Names an operation after its method and path: `get_events_by_event_id_seats`.
-fn operation_id(method: &Method, path: &str) -> String {
+fn operation_id(method: &str, path: &str) -> String {
     let path = path.strip_prefix("/v1").unwrap_or(path);
     let words = path.replace('{', "by_").replace('}', "").replace(['/', '-', '.'], "_");
-    method.as_str().to_lowercase() + &words
+    method.to_lowercase() + &words
 }
 
-fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
+fn parameters(route: &Description, inputs: &mut SchemaGenerator) -> Vec<Value> {
     let in_path = route.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
@@ -160,7 +159,7 @@ fn parameters(route: &Endpoint, inputs: &mut SchemaGenerator) -> Vec<Value> {
         }
         parameters.push(parameter);
     }
-    if route.method != Method::GET && route.policy.is_some() {
+    if route.method != "GET" && route.policy.is_some() {
         parameters.push(json!({ "$ref": "#/components/parameters/IdempotencyKey" }));
     }
     parameters
@@ -232,7 +231,7 @@ mod tests {
 
     #[test]
     fn no_two_structs_share_a_name() {
-        let document = document(&crate::routes::table());
+        let document = document();
         let schemas = document["components"]["schemas"].as_object().unwrap();
         for name in schemas.keys() {
             // schemars tells apart types with the same name by appending a number.

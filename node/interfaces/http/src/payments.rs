@@ -1,57 +1,29 @@
-//! Handlers for payment providers' webhooks, and for `/v1/events/{event_id}/payments`.
+//! Receives payment providers' webhooks.
 
 use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::{Method, StatusCode};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, ResponseError as _};
-use onsale_admin::Checkout;
-use onsale_admin::money::refunds::provider::{self, ManualRefund, RetryRefund};
-use onsale_api::requests::{RefundCharge, id};
-use onsale_api::responses;
-use onsale_auth::role::Right::*;
+use onsale_api::operation::Operation as _;
+use onsale_api::operations::money::payments::{ReceivePaymentCallback, ReceivePaymentWebhook};
+use onsale_money::checkout::Checkout;
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
 use onsale_payments::signature::standard::Headers;
 use tokio::time::Instant;
 
-use crate::call::{Body, Call, Response, task_failed};
-use crate::policy::needs;
-use crate::route_table::RouteTable;
+use crate::call::{Body, Response, task_failed};
+use crate::route_table::Handlers;
 use crate::state::AppState;
 
 /// Providers have no API key. They sign each webhook instead.
-pub(crate) const WEBHOOK_PATH: &str = "/payments/{provider}/webhook";
+pub(crate) const WEBHOOK_PATH: &str = ReceivePaymentWebhook::PATH;
 /// The path that nodes give to providers with each payment.
-const CALLBACK_PATH: &str = "/payments/{provider}/news";
+const CALLBACK_PATH: &str = ReceivePaymentCallback::PATH;
 
-#[rustfmt::skip] // A table.
-pub fn routes(routes: &mut RouteTable) {
-    routes.public(Method::POST, WEBHOOK_PATH, |route| route.to(webhook))
-        .body::<serde_json::Value>()
-        .summary("Receives a payment provider's webhook. Signatures and responses follow that \
-             provider's protocol. The sandbox uses Standard Webhooks.");
-    routes.public(Method::POST, CALLBACK_PATH, |route| route.to(webhook))
-        .body::<serde_json::Value>()
-        .summary("Receives a webhook in the same way. Nodes give this URL to providers that take one with each payment.");
-    crate::checkout::routes(routes);
-    routes.get("/v1/payments", needs(ReadMoney), list_unmatched)
-        .response::<responses::Payments>()
-        .summary("Lists payments received for unknown events.");
-    routes.get("/v1/events/{event_id}/payments", needs(ReadMoney), list)
-        .response::<responses::Payments>()
-        .summary("Lists pending payments, pending refunds and unmatched funds.");
-    routes.post("/v1/events/{event_id}/payments/{order_id}/refund", needs(Refund), refund)
-        .body::<RefundCharge>().response::<responses::Applied>()
-        .summary("Refunds an unmatched payment.");
-    routes.get("/v1/events/{event_id}/payments/{order_id}", needs(ReadMoney), show)
-        .response::<responses::Payment>()
-        .summary("Returns an order's charges and the state of their refunds.");
-    routes.post("/v1/events/{event_id}/payments/{order_id}/retry-refund", needs(Refund), retry_refund)
-        .body::<RetryRefund>().response::<responses::Applied>()
-        .summary("Asks the provider again for a refund that has stopped.");
-    routes.post("/v1/events/{event_id}/payments/{order_id}/record-refund", needs(Refund), record_refund)
-        .body::<ManualRefund>().response::<responses::Applied>()
-        .summary("Records a refund that was made another way, so that the provider is not asked for it.");
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add_public::<ReceivePaymentWebhook>(|route| route.to(webhook));
+    handlers.add_public::<ReceivePaymentCallback>(|route| route.to(webhook));
 }
 
 /// Returns a route's label in metrics, where webhooks count under one path.
@@ -101,7 +73,7 @@ async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[
         return Ok(echo);
     }
     // Real providers have a `Checkout` account. The rest of this function serves the sandbox.
-    if let Some(account) = app.admin.checkout(provider) {
+    if let Some(account) = app.admin.money.checkout(provider) {
         return Box::pin(receive_native(request, app, account, body.into())).await;
     }
     let header = |name| {
@@ -113,16 +85,16 @@ async fn receive(request: &HttpRequest, app: &AppState, provider: &str, body: &[
         timestamp: header("webhook-timestamp"),
         signature: header("webhook-signature"),
     };
-    let (provider, status) = app.admin.verify_webhook(provider, headers, body)?;
+    let (provider, status) = app.admin.money.verify_webhook(provider, headers, body)?;
     // Staying on this worker lets webhooks cross to the main runtime in batches. Money for an unknown event goes to
     // the root group instead, which must be called from the main runtime.
     let payment = status.payment.parse::<PaymentId>();
-    if payment.is_ok_and(|id| app.admin.has_event(id.event)) {
-        app.admin.record_status(&provider, status).await?;
+    if payment.is_ok_and(|id| app.admin.money.has_event(id.event)) {
+        app.admin.money.record_status(&provider, status).await?;
         return Ok(HttpResponse::NoContent().finish());
     }
     let admin = std::sync::Arc::clone(&app.admin);
-    let record = async move { admin.record_status(&provider, status).await };
+    let record = async move { admin.money.record_status(&provider, status).await };
     app.runtime.spawn(record).await.map_err(task_failed)??;
     Ok(HttpResponse::NoContent().finish())
 }
@@ -134,49 +106,11 @@ async fn receive_native(request: &HttpRequest, app: &AppState, account: Checkout
         .collect();
     let admin = std::sync::Arc::clone(&app.admin);
     let webhook = Message { headers, body };
-    let account = admin.webhook_receiver(account, &webhook);
-    let handle = async move { admin.handle_webhook(&account, webhook).await };
+    let account = admin.money.webhook_receiver(account, &webhook);
+    let handle = async move { admin.money.handle_webhook(&account, webhook).await };
     let (status, text) = app.runtime.spawn(handle).await.map_err(task_failed)??;
     let status = StatusCode::from_u16(status).unwrap_or(StatusCode::OK);
     Ok(HttpResponse::build(status).content_type("text/plain").body(text))
-}
-
-async fn list_unmatched(call: Call) -> Response {
-    call.reply(move |admin| async move { Ok(admin.unmatched_payments(None)) }).await
-}
-
-async fn list(call: Call) -> Response {
-    let event_id = call.event_id()?;
-    call.reply(move |admin| async move { admin.payments(event_id).await }).await
-}
-
-async fn show(call: Call) -> Response {
-    let (event_id, order) = (call.event_id()?, call.order_id()?);
-    call.reply(move |admin| async move {
-        let payment = provider::payment(&admin, event_id, order).await?;
-        Ok(onsale_admin::payment_list::row(&payment))
-    })
-    .await
-}
-
-async fn retry_refund(call: Call) -> Response {
-    let (event_id, order) = (call.event_id()?, call.order_id()?);
-    let (key, request) = (call.key, call.json::<RetryRefund>()?);
-    call.reply(move |admin| async move { provider::retry(&admin, event_id, key, order, request).await }).await
-}
-
-async fn record_refund(call: Call) -> Response {
-    let (event_id, order) = (call.event_id()?, call.order_id()?);
-    let (key, request) = (call.key, call.json::<ManualRefund>()?);
-    call.reply(move |admin| async move { provider::record(&admin, event_id, key, order, request).await }).await
-}
-
-async fn refund(call: Call) -> Response {
-    let event_id = call.event_id()?;
-    let order = id("order_id", call.param("order_id"))?;
-    let charge = call.json::<RefundCharge>()?.into_reference()?;
-    let key = call.key;
-    call.reply(move |admin| async move { admin.refund_charge(event_id, key, order, charge).await }).await
 }
 
 #[cfg(test)]

@@ -33,13 +33,13 @@ mod tests {
 
     #[test]
     fn former_paths_lead_to_routes_without_shadowing_any() {
-        let table = crate::routes::table();
+        let paths = Vec::from_iter(onsale_api::operations::all().map(|(_, operation)| operation.path));
         for (former, current) in ROUTES {
             assert_eq!(current_path(former).as_deref(), Some(current));
-            assert!(table.iter().any(|route| route.path == current), "{current}");
+            assert!(paths.contains(&current), "{current}");
         }
-        for route in table.iter() {
-            assert_eq!(current_path(route.path), None);
+        for path in paths {
+            assert_eq!(current_path(path), None);
         }
     }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use actix_web::HttpRequest;
 use actix_web::http::header::HeaderMap;
-use onsale_admin::Admin;
+use onsale_platform::Subjects;
 
 /// Without this header, nginx holds an event stream back until its buffer is full.
 pub(crate) const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
@@ -13,8 +13,8 @@ pub(crate) const UNBUFFERED: (&str, &str) = ("x-accel-buffering", "no");
 pub(crate) const IDLE_TIMEOUT: Duration = Duration::from_secs(75);
 
 /// Returns whether the browser uses HTTPS. Any client can claim so, which only makes its own cookies stricter.
-pub(crate) fn is_https(request: &HttpRequest, admin: &Admin) -> bool {
-    admin.speaks_tls() || indicates_https(request.headers())
+pub(crate) fn is_https(request: &HttpRequest, admin: &Subjects) -> bool {
+    admin.node.speaks_tls() || indicates_https(request.headers())
 }
 
 /// Returns whether a request names a loopback host, and shows no sign of a proxy.

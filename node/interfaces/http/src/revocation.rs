@@ -13,7 +13,7 @@ use futures::{StreamExt as _, stream};
 use tokio::sync::mpsc;
 use tokio_stream::wrappers::ReceiverStream;
 
-use crate::call::Call;
+use crate::call::HttpCall;
 
 /// A smaller response fits in the connection's buffers, from which it cannot be recalled.
 const LARGE_BYTES: u64 = 1 << 20;
@@ -21,10 +21,10 @@ const CHUNK_BYTES: usize = 64 << 10;
 /// How soon an expiry is noticed. A revocation is noticed at once.
 const CHECK_EVERY: Duration = Duration::from_secs(1);
 
-pub(crate) fn guard(call: Call, response: HttpResponse) -> HttpResponse {
+pub(crate) fn guard(call: HttpCall, response: HttpResponse) -> HttpResponse {
     stream_until(response, async move {
         let check = || call.reauthorize().map(|()| CHECK_EVERY);
-        call.app.admin.authenticator().until_refused(check).await;
+        call.app.admin.node.authenticator().until_refused(check).await;
     })
 }
 

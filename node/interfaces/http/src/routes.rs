@@ -4,113 +4,47 @@ use std::sync::{Arc, LazyLock};
 
 use actix_web::body::MessageBody;
 use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::http::StatusCode;
 use actix_web::http::header::{ALLOW, ContentType, HeaderName, HeaderValue};
-use actix_web::http::{Method, StatusCode};
 use actix_web::middleware::{Next, from_fn};
 use actix_web::web::{self, ServiceConfig, get, head};
 use actix_web::{Error, HttpMessage as _, HttpRequest, HttpResponse, Resource, ResponseError as _, Route};
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
-use onsale_api::operation::Operator;
+use onsale_api::call::Caller;
+use onsale_api::operation::Operation as _;
+use onsale_api::operations::box_office::check_in::RedeemTicket;
+use onsale_api::operations::platform::openapi::GetOpenApi;
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::trace::{CallSpan, STATE_HEADER, TRACE_HEADER};
 use tokio::time::Instant;
 
-use crate::policy::{Policy, allowed_methods};
-use crate::route_table::RouteTable;
+use crate::policy::allowed_methods;
+use crate::route_table::Handlers;
 use crate::state::AppState;
-use crate::{
-    after_sale, audit, box_office, catalogue, check_in, console, events, forecast, health, ledger, live, login, nodes,
-    openapi, partners, payments, prices, reports, search, session, standby, tickets, upgrade, waiting_room,
-};
+use crate::{console, health, openapi, payments};
 
-pub(crate) fn table() -> RouteTable {
-    let mut table = RouteTable::default();
-    table.add("Events", events::routes);
-    table.add("Events", crate::seats::routes);
-    table.add("Events", crate::series::routes);
-    table.add("Events", crate::imports::routes);
-    table.add("Events", crate::moves::routes);
-    table.add("Events", live::routes);
-    table.add("Events", crate::section_status::routes);
-    table.add("Halls", crate::halls::routes);
-    table.add("Halls", crate::revision::routes);
-    table.add("Halls", crate::hall_move::routes);
-    table.add("Catalogue", catalogue::routes);
-    table.add("Catalogue", crate::profile::routes);
-    table.add("Catalogue", crate::mail_server::routes);
-    table.add("Catalogue", crate::checklist::routes);
-    table.add("Catalogue", crate::uploads::routes);
-    table.add("Unsafe settings", crate::safety::routes);
-    table.add("Waiting rooms", waiting_room::routes);
-    table.add("Prices", prices::routes);
-    table.add("Prices", crate::terms::routes);
-    table.add("Prices", crate::products::routes);
-    table.add("Prices", crate::promo_codes::routes);
-    table.add("Forecasts", forecast::routes);
-    table.add("Counter", box_office::routes);
-    table.add("Counter", crate::slots::routes);
-    table.add("Counter", crate::till::routes);
-    table.add("Counter", crate::refunds::routes);
-    table.add("Counter", crate::seasons::routes);
-    table.add("Orders", search::routes);
-    table.add("Orders", crate::orders::routes);
-    table.add("Orders", crate::answers::routes);
-    table.add("Orders", crate::badges::routes);
-    table.add("Orders", crate::reinstate::routes);
-    table.add("After the purchase", after_sale::routes);
-    table.add("After the purchase", crate::undelivered::routes);
-    table.add("After the purchase", crate::leases::routes);
-    table.add("After the purchase", crate::emails::routes);
-    table.add("Customers", crate::customers::routes);
-    table.add("Customers", crate::marketing::routes);
-    table.add("Customers", crate::members::routes);
-    table.add("Customers", crate::mailings::routes);
-    table.add("Personal data", crate::privacy::routes);
-    table.add("Gates", tickets::routes);
-    table.add("Gates", check_in::routes);
-    table.add("Gates", crate::attendance::routes);
-    table.add("Gates", crate::pairing::routes);
-    table.add("Gates", crate::door::routes);
-    table.add("Reports", reports::routes);
-    table.add("Reports", crate::promotion::routes);
-    table.add("Reports", crate::accounting::routes);
-    table.add("Reports", crate::statement::routes);
-    table.add("Money", ledger::routes);
-    table.add("Money", payments::routes);
-    table.add("Money", crate::invoices::routes);
-    table.add("Money", crate::bank_transfers::routes);
-    table.add("Money", crate::payment_accounts::routes);
-    table.add("Money", crate::gift_cards::routes);
-    table.add("Audit", audit::routes);
-    table.add("Access", partners::routes);
-    table.add("Access", crate::agents::routes);
-    table.add("Access", login::routes);
-    table.add("Access", session::routes);
-    table.add("Access", crate::team::routes);
-    table.add("Access", crate::second_factor::routes);
-    table.add("Access", crate::sso::routes);
-    table.add("Cluster", nodes::routes);
-    table.add("Cluster", crate::clock::routes);
-    table.add("Cluster", crate::problems::routes);
-    table.add("Cluster", standby::routes);
-    table.add("Cluster", crate::transactions::routes);
-    table.add("Cluster", upgrade::routes);
-    table.add("Cluster", crate::master_key::routes);
-    table.add("Cluster", crate::backup::routes);
-    table.add("Cluster", crate::recovery::routes);
-    table.add("Cluster", crate::shedding::routes);
-    table.add("Cluster", crate::feature_flags::routes);
-    table.add("Description", openapi_routes);
-    table
-}
-
-/// Returns the method, path and policy of each route that needs a key.
-pub fn policies() -> Vec<(String, &'static str, Policy)> {
-    table().policies()
+/// Returns the operations that need more of HTTP than a use case sees.
+pub(crate) fn handlers() -> Handlers {
+    let mut handlers = Handlers::default();
+    handlers.add_public::<GetOpenApi>(|route| route.to(describe));
+    crate::changes::handlers(&mut handlers);
+    crate::check_in::handlers(&mut handlers);
+    crate::checkout::handlers(&mut handlers);
+    crate::emails::handlers(&mut handlers);
+    crate::events::handlers(&mut handlers);
+    crate::live::handlers(&mut handlers);
+    crate::login::handlers(&mut handlers);
+    crate::nodes::handlers(&mut handlers);
+    crate::pairing::handlers(&mut handlers);
+    crate::payments::handlers(&mut handlers);
+    crate::second_factor::handlers(&mut handlers);
+    crate::session::handlers(&mut handlers);
+    crate::sso::handlers(&mut handlers);
+    crate::team::handlers(&mut handlers);
+    handlers
 }
 
 pub fn configure(config: &mut ServiceConfig) {
-    let table = table();
     // Probes and pages need no key, and are not part of the API.
     let scope = web::scope("")
         .wrap(from_fn(crate::recovery::refuse_requests))
@@ -127,7 +61,9 @@ pub fn configure(config: &mut ServiceConfig) {
         .service(resource("/gate").route(get().to(crate::door::page)))
         .service(resource("/gate/{file:.+}").route(get().to(console::file)))
         .service(resource("/gate.js").route(get().to(crate::door::service_worker)));
-    config.service(scope.configure(|config| table.configure(config, resource)).default_service(web::to(unknown_path)));
+    config.service(
+        scope.configure(|config| handlers().configure(config, resource)).default_service(web::to(unknown_path)),
+    );
 }
 
 /// Returns a resource that also serves HEAD, which many probes use. `to` gives a route its handler.
@@ -180,8 +116,8 @@ async fn observe(
         app.metrics.observe_call(label, route, status, elapsed);
     }
     if method != "GET"
-        && route != check_in::REDEEM
-        && let Some(operator) = request.extensions().get::<Operator>()
+        && route != RedeemTicket::PATH
+        && let Some(operator) = request.extensions().get::<Caller>()
     {
         tracing::info!(
             target: STAFF_ACTIONS_TARGET,
@@ -212,7 +148,7 @@ fn start_span(request: &ServiceRequest) -> Option<Arc<CallSpan>> {
 
 /// Ends the span, and adds its `traceparent` to the response. The span of an unauthenticated request is discarded.
 fn finish_span(span: &CallSpan, response: &mut ServiceResponse<impl MessageBody>) {
-    let is_authenticated = response.request().extensions().get::<Operator>().is_some();
+    let is_authenticated = response.request().extensions().get::<Caller>().is_some();
     if !is_authenticated {
         return span.forget();
     }
@@ -243,14 +179,7 @@ pub(crate) fn method_label(method: &str, status: u16) -> &'static str {
     }
 }
 
-pub(crate) static OPENAPI: LazyLock<String> = LazyLock::new(|| openapi::text(&table()));
-
-fn openapi_routes(routes: &mut RouteTable) {
-    routes
-        .public(Method::GET, "/v1/openapi.json", |route| route.to(describe))
-        .response::<serde_json::Map<String, serde_json::Value>>()
-        .summary("Returns the OpenAPI document.");
-}
+pub(crate) static OPENAPI: LazyLock<String> = LazyLock::new(openapi::text);
 
 async fn describe() -> HttpResponse {
     HttpResponse::Ok().content_type(ContentType::json()).body(OPENAPI.as_str())

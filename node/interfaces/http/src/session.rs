@@ -3,108 +3,54 @@
 
 use std::sync::Arc;
 
-use actix_web::http::Method;
 use actix_web::http::header::{HeaderValue, SET_COOKIE};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder, ResponseError as _};
-use onsale_admin::Admin;
-use onsale_api::operation::Operator;
+use onsale_api::call::Caller;
+use onsale_api::operations::team::session::{
+    ConfirmPassword, ConfirmSession, EndSession, GetSession, Session, SignIn, StartSession,
+};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::team_security::SecondFactorStatus;
 use onsale_auth::role::{Right, Role};
-use schemars::JsonSchema;
+use onsale_platform::Subjects;
 use serde::de::DeserializeOwned;
-use serde::{Deserialize, Serialize};
 
-use crate::call::{Body, Call, Response, credential, task_failed};
+use crate::call::{Body, HttpCall, Response, credential, task_failed};
 use crate::cookie::{check_csrf, session_token};
 use crate::login::{SESSION_TTL, no_store};
-use crate::policy::needs;
-use crate::route_table::RouteTable;
+use crate::route_table::Handlers;
 use crate::state::AppState;
 
 /// Browsers silently drop a longer cookie.
 const COOKIE_BYTES_MAX: usize = 4_000;
 
-#[rustfmt::skip] // A table.
-pub fn routes(routes: &mut RouteTable) {
-    routes.public(Method::POST, "/v1/session", |route| route.to(sign_in))
-        .body::<SignIn>().response::<Session>()
-        .summary("Signs in and sets a session cookie for 12 hours. This request and every write with \
-             the cookie require the header X-Onsale-Console.");
-    routes.get("/v1/session", needs(Right::ReadEvents).organiser_scoped(), show)
-        .response::<Session>()
-        .summary("Returns the caller's role and permissions.");
-    routes.public(Method::POST, "/v1/confirmation", |route| route.to(confirm))
-        .body::<ConfirmPassword>().response::<Session>()
-        .summary("Allows sensitive changes for ten minutes. Requires a member's session and the header X-Onsale-Console.");
-    routes.public(Method::DELETE, "/v1/session", |route| route.to(sign_out))
-        .summary("Ends the session in the cookie on every node, and removes the cookie.");
+pub(crate) fn handlers(handlers: &mut Handlers) {
+    handlers.add_public::<StartSession>(|route| route.to(sign_in));
+    handlers.add::<GetSession>(show);
+    handlers.add_public::<ConfirmSession>(|route| route.to(confirm));
+    handlers.add_public::<EndSession>(|route| route.to(sign_out));
 }
 
-/// Credentials: an API key or token, a username and password, or the secret of the link printed at first start.
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct SignIn {
-    key: Option<String>,
-    name: Option<String>,
-    password: Option<String>,
-    link: Option<String>,
-    /// Continues a single sign-on that failed with `SECOND_FACTOR_REQUIRED`.
-    challenge: Option<String>,
-    /// For a user with a second factor: a code from the authenticator app, or a recovery code.
-    code: Option<String>,
-}
-
-#[derive(Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-struct ConfirmPassword {
-    password: String,
-}
-
-#[derive(Serialize, JsonSchema)]
-pub struct Session {
-    /// The key ID or username.
-    key_id: String,
-    /// The person's name, or the key's label or ID.
-    name: String,
-    has_password: bool,
-    /// Absent unless the caller is a team member.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    second_factor: Option<SecondFactorStatus>,
-    /// The first of `roles`, which has the most permissions.
-    role: &'static str,
-    roles: Vec<&'static str>,
-    /// The organiser that the caller is limited to. Null means all events.
-    organiser: Option<String>,
-    rights: Vec<&'static str>,
-    /// Whether the caller is an agent, who can only sell and read their own orders and statement.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    is_agent: bool,
-}
-
-impl Session {
-    fn new(admin: &Admin, caller: &Operator) -> Session {
-        let (name, has_password) = admin.account(caller);
-        let rights = Right::ALL.into_iter().filter(|right| caller.role.may(*right));
-        let organiser = caller.organiser.as_deref();
-        Session {
-            key_id: onsale_auth::username::strip_own_suffix(&caller.key_id, organiser).into(),
-            name,
-            has_password,
-            second_factor: admin.second_factor_status(caller),
-            role: caller.role.name(),
-            roles: caller.role.iter().map(Role::name).collect(),
-            organiser: organiser.map(str::to_owned),
-            rights: rights.map(Right::name).collect(),
-            is_agent: admin.agent_of(caller).is_some(),
-        }
+fn describe(admin: &Subjects, caller: &Caller) -> Session {
+    let (name, has_password) = admin.team.account(caller);
+    let rights = Right::ALL.into_iter().filter(|right| caller.role.may(*right));
+    let organiser = caller.organiser.as_deref();
+    Session {
+        key_id: onsale_auth::username::strip_own_suffix(&caller.key_id, organiser).into(),
+        name,
+        has_password,
+        second_factor: admin.team.second_factor_status(caller),
+        role: caller.role.name(),
+        roles: caller.role.iter().map(Role::name).collect(),
+        organiser: organiser.map(str::to_owned),
+        rights: rights.map(Right::name).collect(),
+        is_agent: admin.node.agent_of(caller).is_some(),
     }
 }
 
 /// Formats a `Set-Cookie` value. It omits `Path`, so browsers use the directory of the request's URL. For a route
 /// directly below `/v1`, that is `/v1` with any prefix that a proxy adds.
-fn set_cookie(request: &HttpRequest, admin: &Admin, name: &str, token: &str, max_age_s: u64) -> String {
+fn set_cookie(request: &HttpRequest, admin: &Subjects, name: &str, token: &str, max_age_s: u64) -> String {
     let secure = if crate::proxy::is_https(request, admin) { "; Secure" } else { "" };
     format!("{name}={token}; Max-Age={max_age_s}; HttpOnly; SameSite=Strict{secure}")
 }
@@ -120,18 +66,16 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
     // The error must not quote the body, which contains a secret.
     let invalid = || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
     let form: SignIn = serde_json::from_slice(&body).map_err(|_| invalid())?;
-    let admin = Arc::clone(&app.admin);
+    let team = Arc::clone(&app.admin.team);
     let work = app.runtime.spawn(async move {
         let code = form.code.as_deref();
         match (form.key, form.name, form.password, form.link, form.challenge) {
-            (Some(key), None, None, None, None) => admin.session_by_key(key.trim(), SESSION_TTL).await,
+            (Some(key), None, None, None, None) => team.session_by_key(key.trim(), SESSION_TTL).await,
             (None, Some(name), Some(password), None, None) => {
-                admin.log_in(&name, password, code, SESSION_TTL, true).await
+                team.log_in(&name, password, code, SESSION_TTL, true).await
             }
-            (None, None, None, Some(link), None) => admin.session_by_link(&link, SESSION_TTL).await,
-            (None, None, None, None, Some(challenge)) => {
-                admin.session_by_challenge(&challenge, code, SESSION_TTL).await
-            }
+            (None, None, None, Some(link), None) => team.session_by_link(&link, SESSION_TTL).await,
+            (None, None, None, None, Some(challenge)) => team.session_by_challenge(&challenge, code, SESSION_TTL).await,
             _ => Err(invalid()),
         }
     });
@@ -140,20 +84,20 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
 }
 
 /// Returns the session that a token belongs to, and sets its cookie.
-pub(crate) fn session_response(request: &HttpRequest, admin: &Admin, token: &str) -> Response {
-    let caller = admin.authorize(token)?;
+pub(crate) fn session_response(request: &HttpRequest, admin: &Subjects, token: &str) -> Response {
+    let caller = admin.team.authorize(token)?;
     if !caller.role.may(Right::ReadEvents) {
         return Err(Problem::new(
             Reason::Forbidden,
             "a partner's key works only with the gRPC API: sign in with a staff key",
         ));
     }
-    Ok(with_cookie(request, admin, token)?.json(Session::new(admin, &caller)))
+    Ok(with_cookie(request, admin, token)?.json(describe(admin, &caller)))
 }
 
 /// Begins a response that stores a session's token in the browser.
-pub fn with_cookie(request: &HttpRequest, admin: &Admin, token: &str) -> Result<HttpResponseBuilder, Problem> {
-    let name = admin.cookie_names().into_iter().next();
+pub fn with_cookie(request: &HttpRequest, admin: &Subjects, token: &str) -> Result<HttpResponseBuilder, Problem> {
+    let name = admin.team.cookie_names().into_iter().next();
     let name =
         name.ok_or_else(|| Problem::new(Reason::NotReady, "the cluster has no signing key yet: try again shortly"))?;
     if name.len() + token.len() > COOKIE_BYTES_MAX {
@@ -167,28 +111,28 @@ pub fn with_cookie(request: &HttpRequest, admin: &Admin, token: &str) -> Result<
 
 async fn confirm(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let ConfirmPassword { password } = secret_body(&request, &body, "`password`")?;
-    let (admin, token) = (Arc::clone(&app.admin), credential(&request, &app.admin)?);
-    let work = app.runtime.spawn(async move { admin.confirm_password(&token, password).await });
+    let (team, token) = (Arc::clone(&app.admin.team), credential(&request, &app.admin)?);
+    let work = app.runtime.spawn(async move { team.confirm_password(&token, password).await });
     let (token, _) = work.await.map_err(task_failed)??;
     session_response(&request, &app.admin, &token)
 }
 
-async fn show(call: Call) -> Response {
-    Ok(no_store().json(Session::new(&call.app.admin, &call.caller()?)))
+async fn show(call: HttpCall) -> Response {
+    Ok(no_store().json(describe(&call.app.admin, &call.caller()?)))
 }
 
 async fn sign_out(request: HttpRequest, app: Data<AppState>) -> Response {
     check_csrf(&request)?;
     let mut response = HttpResponse::NoContent().finish();
     if let Some(token) = session_token(&request, &app.admin) {
-        let (admin, token) = (Arc::clone(&app.admin), token.to_owned());
-        let work = app.runtime.spawn(async move { admin.end_session(&token).await });
+        let (team, token) = (Arc::clone(&app.admin.team), token.to_owned());
+        let work = app.runtime.spawn(async move { team.end_session(&token).await });
         if let Err(problem) = work.await.map_err(task_failed)? {
             response = problem.error_response();
         }
     }
     // The cookie goes even if the cluster cannot record the sign-out, because the next person may use this browser.
-    for name in app.admin.cookie_names() {
+    for name in app.admin.team.cookie_names() {
         if let Ok(cookie) = HeaderValue::try_from(set_cookie(&request, &app.admin, &name, "", 0)) {
             response.headers_mut().append(SET_COOKIE, cookie);
         }

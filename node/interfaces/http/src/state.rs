@@ -2,13 +2,12 @@
 
 use std::sync::{Arc, Mutex, OnceLock, PoisonError};
 
-use onsale_admin::Admin;
-use onsale_admin::box_office::door_list::DoorLists;
+use onsale_admin::routes::RouteMap;
 use onsale_auth::RateLimit;
 use onsale_auth::shares::TenantSemaphore;
-use onsale_domain::ids::IdempotencyKey;
-use onsale_engine::forward::HttpForwarder;
+use onsale_core::ids::IdempotencyKey;
 use onsale_engine::trace::Tracer;
+use onsale_platform::Subjects;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
@@ -20,27 +19,21 @@ use crate::metrics::HttpMetrics;
 /// The maximum number of open change feeds on one node.
 const FEEDS_MAX: usize = 256;
 
-/// The maximum number of concurrent reports and exports on one node.
-const REPORTS_MAX: usize = 12;
-
 /// The recorded calls that one key of an organiser can make in an hour on one node.
 const RECORDED_CALLS_PER_HOUR: u32 = 10_000;
 
 pub struct AppState {
-    pub(crate) admin: Arc<Admin>,
+    pub(crate) admin: Arc<Subjects>,
+    pub(crate) routes: RouteMap,
     pub(crate) runtime: Handle,
-    pub(crate) forward: HttpForwarder,
     pub(crate) plan_bytes_max: usize,
     pub(crate) registry: prometheus::Registry,
     pub(crate) metrics: HttpMetrics,
     pub(crate) tracer: Tracer,
     /// One permit per open feed.
     pub(crate) feeds: TenantSemaphore,
-    /// One permit per report or export under way.
-    pub(crate) reports: TenantSemaphore,
     /// Becomes true when the node shuts down, which ends the feeds.
     pub(crate) stopping: watch::Receiver<bool>,
-    pub(crate) door_lists: Arc<DoorLists>,
     /// By key ID. Audit records are kept for ever, so a script in a loop must not add them at full speed.
     pub(crate) recorded_calls: RateLimit<String>,
     texts: OnceLock<Texts>,
@@ -48,11 +41,9 @@ pub struct AppState {
 }
 
 impl AppState {
-    #[allow(clippy::too_many_arguments)] // One argument for each shared component.
     pub fn new(
-        admin: Arc<Admin>,
+        admin: Arc<Subjects>,
         runtime: Handle,
-        forward: HttpForwarder,
         plan_bytes_max: usize,
         registry: prometheus::Registry,
         stopping: watch::Receiver<bool>,
@@ -60,17 +51,15 @@ impl AppState {
         seed: u64,
     ) -> Result<AppState, prometheus::Error> {
         Ok(AppState {
+            routes: admin.routes(),
             admin,
             runtime,
-            forward,
             plan_bytes_max,
             metrics: HttpMetrics::new(&registry)?,
             registry,
             feeds: TenantSemaphore::new(FEEDS_MAX),
-            reports: TenantSemaphore::new(REPORTS_MAX),
             stopping,
             tracer,
-            door_lists: Arc::default(),
             recorded_calls: RateLimit::per_hour(RECORDED_CALLS_PER_HOUR),
             texts: OnceLock::new(),
             rng: Mutex::new(StdRng::seed_from_u64(seed)),
@@ -78,13 +67,13 @@ impl AppState {
     }
 
     pub(crate) fn texts(&self) -> &Texts {
-        self.texts.get_or_init(|| Texts::new(self.admin.translations()))
+        self.texts.get_or_init(|| Texts::new(self.admin.node.translations()))
     }
 
     /// Generates a UUIDv7 idempotency key.
     pub(crate) fn make_key(&self) -> IdempotencyKey {
         let random: [u8; 10] = self.rng.lock().unwrap_or_else(PoisonError::into_inner).random();
-        let key = uuid::Builder::from_unix_timestamp_millis(self.admin.confirmed_ms(), &random);
+        let key = uuid::Builder::from_unix_timestamp_millis(self.admin.node.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
     }
 }

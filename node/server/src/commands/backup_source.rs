@@ -85,6 +85,6 @@ impl Source {
         let (data_dir, from) = (&config.node.data_dir, self.from.as_deref());
         let master = MasterKeyFile::new(&config.privacy, data_dir, false)?;
         let private_hosts = config.backup.private_hosts(&config.notifications.allow_private);
-        self.list(&onsale_admin::open_stored_backup(data_dir, &master, &private_hosts, from)?)
+        self.list(&onsale_platform::backup::stored::open_stored_backup(data_dir, &master, &private_hosts, from)?)
     }
 }

@@ -116,7 +116,7 @@ pub(super) fn try_keys(keys: &[[u8; 32]], data: &EncryptedSamples) -> anyhow::Re
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::ids::PartnerId;
+    use onsale_core::ids::PartnerId;
     use onsale_engine::master_key::mail_context;
 
     use super::*;

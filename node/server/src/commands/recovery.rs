@@ -9,7 +9,7 @@ use anyhow::{Context as _, bail, ensure};
 use onsale_api::backup::{BackupDestination, RecoveryFile};
 use onsale_backup::service::Destination;
 use onsale_backup::{BackupConfig, Store, now_ms, print};
-use onsale_cluster::map::Map;
+use onsale_map::Map;
 
 use crate::backup_keys;
 use crate::config::Config;

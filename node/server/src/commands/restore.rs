@@ -10,8 +10,8 @@ use onsale_backup::encrypted::EncryptedSamples;
 use onsale_backup::playback::block_on;
 use onsale_backup::restore::{Options, Outcome, restore_in_detail};
 use onsale_backup::{Backup, Store, generations, in_place, now_ms, print, restore_point};
-use onsale_cluster::map::{NodeEntry, NodeState};
 use onsale_engine::privacy::MasterKeyFile;
+use onsale_map::{NodeEntry, NodeState};
 
 use super::backup_source::Source;
 use super::key_test::try_keys;

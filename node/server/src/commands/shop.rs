@@ -66,7 +66,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         let master = file.and_then(|file| file.open_offline().ok()).context(
             "cannot read the master key. Run this command where the node runs, with its --config, after opening its shop once",
         )?;
-        println!("{}", onsale_admin::shop::secret(&master));
+        println!("{}", onsale_delivery::links::secret(&master));
         return Ok(());
     }
     let section = &mut config.shop;

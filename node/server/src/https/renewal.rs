@@ -3,7 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use onsale_admin::Admin;
+use onsale_platform::Subjects;
 
 use super::Host;
 use super::acme::{Acme, Failure};
@@ -18,7 +18,7 @@ const DUPLICATE_PAUSE_S: u64 = 2 * 86_400;
 const ADVICE_PAUSE_S_MIN: u64 = 3_600;
 const ADVICE_PAUSE_S_MAX: u64 = 6 * 3_600;
 
-pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
+pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Subjects>) {
     let (name, store) = (host.name.as_str(), &acme.store);
     let (mut failures, mut is_restart) = (store.failures(name), true);
     // A certificate is served even while a full disk keeps it from being stored.
@@ -43,7 +43,7 @@ pub(super) async fn run(host: Arc<Host>, acme: Arc<Acme>, admin: Arc<Admin>) {
         let (due_s, ends_s) = host.certificate.borrow().as_ref().map_or((0, 0), times);
         // One failed renewal is no problem while the certificate is valid.
         let tolerated = usize::from(now < ends_s);
-        admin.report_certificate(name, due_s <= now && failures.times_s.len() > tolerated);
+        admin.platform.report_certificate(name, due_s <= now && failures.times_s.len() > tolerated);
         let next_s = due_s.max(failures.retry_at_s(now, is_restart));
         if now < next_s {
             tokio::time::sleep(Duration::from_secs(SLEEP_S_MAX.min(next_s - now))).await;

@@ -2,7 +2,8 @@
 
 use std::time::Duration;
 
-use onsale_admin::notifications::{LinkTarget, OwnShop};
+use onsale_delivery::links::LinkTarget;
+use onsale_delivery::links::OwnShop;
 use onsale_engine::shops::ANNOUNCE_EVERY;
 use onsale_proto::channel::v1::AnnounceShopRequest;
 use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;

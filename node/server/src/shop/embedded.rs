@@ -10,9 +10,10 @@ use std::time::Duration;
 
 use anyhow::Context as _;
 use futures::FutureExt as _;
-use onsale_admin::{Admin, ShopLinks};
+use onsale_admin::ShopLinks;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::{InboundConnection, Io};
+use onsale_platform::Subjects;
 use onsale_shop::{Connection, Handshake, Server, StartupState};
 use onsale_tls::{Listener, Tls};
 use prometheus::Registry;
@@ -37,7 +38,7 @@ const LONG_PAUSE: Duration = Duration::from_secs(10);
 
 /// The parts of a node that its shop uses.
 pub struct Node {
-    pub admin: Arc<Admin>,
+    pub admin: Arc<Subjects>,
     pub cluster: Cluster,
     pub in_process: mpsc::Sender<InboundConnection>,
     pub tls: Option<Arc<Tls>>,
@@ -55,7 +56,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
         // The shop may run in a process of its own.
         let settings = config.settings().ok();
         if let Some(settings) = settings.filter(|it| !it.public_url.is_empty()) {
-            node.admin.link_to_shop(links(&settings));
+            node.admin.node.link_to_shop(links(&settings));
         }
         return Ok(());
     }
@@ -76,7 +77,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     };
     let scheme = if node.tls.is_some() { "https" } else { "http" };
     print_url(&mut settings, scheme, &address);
-    node.admin.link_to_shop(links(&settings));
+    node.admin.node.link_to_shop(links(&settings));
     let is_lazy = *config == ShopConfig::default();
     tokio::spawn(async move {
         if let Err(error) = node.run(settings, listener, is_lazy).await {
@@ -169,7 +170,7 @@ impl Node {
         let stop = async move {
             while revocations() == before {
                 let changed = async {
-                    admin.admit_shop(&api_key).await;
+                    admin.team.admit_shop(&api_key).await;
                     versions.changed().await
                 };
                 tokio::select! {
@@ -187,16 +188,16 @@ impl Node {
 
     /// Adds the key and the secret, unless they are configured.
     async fn add_credentials(&self, settings: &mut onsale_shop::Config) -> anyhow::Result<()> {
-        while !self.cluster.ready() || self.admin.is_recovering_by_itself() {
+        while !self.cluster.ready() || self.admin.node.is_recovering_by_itself() {
             sleep(SHORT_PAUSE).await;
         }
         // Even with both configured, buyers' contact details need the master key.
-        let master = self.admin.shop_master().await?;
+        let master = self.admin.node.shop_master().await?;
         if settings.api_key.is_empty() {
-            settings.api_key = self.admin.shop_key(&master).await?;
+            settings.api_key = self.admin.node.shop_key(&master).await?;
         }
         if settings.secrets.is_empty() {
-            let secret = onsale_admin::shop::secret(&master);
+            let secret = onsale_delivery::links::secret(&master);
             settings.secrets.push(secret.into());
         }
         Ok(())

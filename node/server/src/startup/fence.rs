@@ -65,7 +65,7 @@ pub(super) fn name_witness(config: &Config, cluster: &Cluster, configured: Optio
     let data_dir = &config.node.data_dir;
     let stored = || {
         let private_hosts = config.backup.private_hosts(&config.notifications.allow_private);
-        let store = onsale_admin::open_stored_backup(data_dir, master, &private_hosts, None);
+        let store = onsale_platform::backup::stored::open_stored_backup(data_dir, master, &private_hosts, None);
         store
             .inspect_err(|error| tracing::warn!(why = format!("{error:#}"), "cannot check the backup for a fence"))
             .ok()

@@ -49,10 +49,10 @@ pub(super) fn admin_settings(
 pub(super) fn problem_settings(
     config: &Config,
     registry: &Registry,
-) -> anyhow::Result<onsale_admin::problems::Settings> {
+) -> anyhow::Result<onsale_platform::problems::Settings> {
     let variable = |name: &str| std::env::var(name).unwrap_or_default();
     let recipients = variable("ONSALE_PROBLEM_EMAILS").parse();
-    Ok(onsale_admin::problems::Settings {
+    Ok(onsale_platform::problems::Settings {
         registry: registry.clone(),
         recipients: recipients.map_err(|it: String| anyhow!("ONSALE_PROBLEM_EMAILS: {it}"))?,
         language: variable("ONSALE_PROBLEM_LANGUAGE"),

@@ -10,30 +10,27 @@ use futures::future::BoxFuture;
 use onsale_actors::calls::Calls;
 use onsale_actors::codec::answer::Answer as Outcome;
 use onsale_actors::codec::record;
-use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
 use onsale_api::text::id_text;
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::outcome::SeatRuns;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::HoldLookup;
 use onsale_engine::trace;
 use tokio::time::Instant;
 
-use crate::Admin;
-use crate::refusals::minimum_quotas_problem;
+use crate::LocalNode;
 
 /// How long a command is retried.
-pub(crate) const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
+pub const RETRY_TIMEOUT: Duration = Duration::from_secs(10);
 /// How much longer to wait for the answer to the last attempt.
 pub(crate) const ANSWER_GRACE: Duration = Duration::from_secs(2);
 
 /// The partner ID of commands that are not sent on behalf of a partner.
-pub(crate) const OPERATOR: PartnerId = PartnerId(0);
-pub(crate) const NO_CHANNEL: ChannelId = ChannelId(0);
+pub const OPERATOR: PartnerId = PartnerId(0);
+pub const NO_CHANNEL: ChannelId = ChannelId(0);
 
 /// Derives the idempotency key of one step of a request that sends several commands.
 pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
@@ -42,17 +39,17 @@ pub fn step(key: IdempotencyKey, step: u8) -> IdempotencyKey {
 }
 
 /// Returns the partner and channel under which the caller sells.
-pub fn seller(caller: &Operator) -> (PartnerId, ChannelId) {
+pub fn seller(caller: &Caller) -> (PartnerId, ChannelId) {
     caller.sells_as.unwrap_or((OPERATOR, NO_CHANNEL))
 }
 
 /// Maps an error that follows a successful command, so that the caller retries with the same key.
-pub(crate) fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
+pub fn retry_with_same_key<E>(key: IdempotencyKey) -> impl Fn(E) -> Problem {
     move |_| Problem::unknown_outcome().with("idempotency_key", id_text(key.0))
 }
 
 /// Like [`retry_with_same_key`], but keeps the error if the order no longer exists, because a retry could never succeed.
-pub(crate) fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
+pub fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Problem {
     let permanent = [Rejection::OrderCancelled, Rejection::UnknownOrder].map(|reason| Problem::rejected(reason).reason);
     move |refusal| match refusal {
         Refusal::Problem(problem) if permanent.contains(&problem.reason) => problem,
@@ -61,12 +58,12 @@ pub(crate) fn retry_unless_gone(key: IdempotencyKey) -> impl Fn(Refusal) -> Prob
 }
 
 /// The result of a successful command, with the seats that it affected.
-pub(crate) struct Executed {
+pub struct Executed {
     pub applied: responses::Applied,
     pub seats: SeatRuns,
 }
 
-impl Admin {
+impl LocalNode {
     /// Runs a [`Service`] command, such as a refund or a scan, on the event's sale.
     pub fn run_service(
         &self,
@@ -88,8 +85,8 @@ impl Admin {
         Ok(executed.applied)
     }
 
-    /// Like [`Admin::command`], but also returns the affected seats.
-    pub(crate) async fn command_with_seats(
+    /// Like [`LocalNode::command`], but also returns the affected seats.
+    pub async fn command_with_seats(
         &self,
         event_id: u64,
         key: IdempotencyKey,
@@ -100,7 +97,7 @@ impl Admin {
     }
 
     /// Returns a UUIDv7, for a command that the node sends by itself.
-    pub(crate) fn fresh_key(&self) -> anyhow::Result<IdempotencyKey> {
+    pub fn fresh_key(&self) -> anyhow::Result<IdempotencyKey> {
         let unique = u64::from_le_bytes(onsale_auth::secret::random()?) >> 2;
         Ok(IdempotencyKey(u128::from(self.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | u128::from(unique)))
     }
@@ -116,26 +113,7 @@ impl Admin {
         Ok(self.with_places(cancelled).await)
     }
 
-    /// Releases a hold on behalf of the partner that placed it.
-    pub async fn release_hold(&self, event_id: u64, key: IdempotencyKey, hold: HoldId) -> Answer<responses::Applied> {
-        let held = self.leading_replica(event_id)?.hold(hold).await;
-        let partner = match held.map_err(|failure| self.read_failed(failure))? {
-            HoldLookup::Held(held) => (held.partner, held.channel),
-            HoldLookup::Ordered(_) => {
-                return Err(Problem::rejected(Rejection::HoldConfirmed).into());
-            }
-            // This may be a retry. The sale stores the first answer under the partner's ID.
-            HoldLookup::Gone(reason) => {
-                let partner = self.placed_by(hold).await;
-                partner.ok_or_else(|| Problem::rejected(reason))?
-            }
-        };
-        let release = Command::ReleaseHold { hold };
-        let released = self.command_as(partner, event_id, key, release).await?;
-        Ok(self.with_places(released).await)
-    }
-
-    pub(crate) async fn command_as(
+    pub async fn command_as(
         &self,
         (partner, channel): (PartnerId, ChannelId),
         event_id: u64,
@@ -167,71 +145,15 @@ impl Admin {
         }
     }
 
-    /// Puts an event on sale, unless it is scheduled to open later.
-    pub async fn open(&self, event_id: u64, key: IdempotencyKey, without_prices: bool) -> Answer<responses::Applied> {
-        let opens_ms = self.event_entry(event_id)?.details.sale_opens_at_ms;
-        if opens_ms > self.confirmed_ms() as i64 {
-            let reason = format!(
-                "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
-                self.zone(event_id).format_time(opens_ms)
-            );
-            return Err(Problem::new(Reason::Conflict, reason).into());
-        }
-        self.require_created(event_id).await?;
-        self.check_room_is_open(event_id).await?;
-        let mut choices = Vec::new();
-        let entry = self.event_entry(event_id)?;
-        if !entry.test_mode
-            && self.opening_needs_prices(&entry.organiser)
-            && self.query(event_id, |sale, _| sale.price_list().is_none()).await?
-        {
-            if !without_prices {
-                return Err(Problem::new(Reason::Conflict, onsale_units::message!("terms.unpriced_sale"))
-                    .permanent()
-                    .into());
-            }
-            choices.push("a sale without prices");
-        }
-        let open = Box::pin(self.command(event_id, key, Command::OpenSale));
-        let applied = self.choose_unsafely(&entry.organiser, &choices, open).await?;
-        Box::pin(self.publish_on_opening(event_id)).await?;
-        Ok(applied)
-    }
-
-    /// Replaces the sale's rules, except for its test mode.
-    pub async fn set_rules(&self, event_id: u64, key: IdempotencyKey, rules: SaleRules) -> Answer<responses::Applied> {
-        let test_mode = self.event_entry(event_id)?.test_mode;
-        let rules = SaleRules { test_mode, ..rules };
-        self.check_floors(event_id, &rules).await?;
-        let set = Command::SetRules(Box::new(rules));
-        self.command(event_id, key, set).await
-    }
-
-    /// Checks that the channels' minimum quotas fit the venue. The sale checks this too, but its error has no numbers.
-    async fn check_floors(&self, event_id: u64, rules: &SaleRules) -> Answer<()> {
-        let summary = self.replica(event_id)?.summary().await;
-        let counts = summary.map_err(|failure| self.read_failed(failure))?.counts;
-        let seats = [counts.free, counts.held, counts.sold, counts.blocked];
-        match minimum_quotas_problem(rules, seats.into_iter().map(u64::from).sum()) {
-            Some(problem) => Err(problem.into()),
-            None => Ok(()),
-        }
-    }
-
     /// Runs a command that is already encoded.
-    pub(crate) async fn run_encoded(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        record: Bytes,
-    ) -> Result<Executed, Problem> {
+    pub async fn run_encoded(&self, event_id: u64, key: IdempotencyKey, record: Bytes) -> Result<Executed, Problem> {
         let record = self.with_principal(record).ok_or_else(too_long)?;
         self.submit(event_id, key, record).await
     }
 
     /// Runs several encoded commands in order. Each succeeds or fails on its own. Another request can run between two
     /// of them only if they fall into different log entries.
-    pub(crate) async fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> Result<Vec<Outcome>, Problem> {
+    pub async fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> Result<Vec<Outcome>, Problem> {
         let records = records.into_iter().map(|record| self.with_principal(record));
         let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
         let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
@@ -257,13 +179,13 @@ impl Admin {
     }
 }
 
-pub(crate) fn too_long() -> Problem {
+pub fn too_long() -> Problem {
     let reason = "the request contains too many items. Split it into smaller requests";
     Problem::new(Reason::TooLarge, reason)
 }
 
 /// Converts a sale's answer to an API result.
-pub(crate) fn to_result(event_id: u64, key: IdempotencyKey, outcome: Outcome) -> Result<Executed, Problem> {
+pub fn to_result(event_id: u64, key: IdempotencyKey, outcome: Outcome) -> Result<Executed, Problem> {
     match outcome {
         Outcome::Done { log_index, done } => Ok(Executed {
             applied: responses::Applied {

@@ -5,20 +5,21 @@
 
 use onsale_actors::calls::reply_channel;
 use onsale_actors::codec::document;
-use onsale_api::operation::Answer;
+use onsale_api::call::Answer;
 use onsale_api::problem::{Problem, Reason};
-use onsale_cluster::level::{self, Level};
 use onsale_domain::command::Request;
+use onsale_map::level;
+use onsale_map::level::Level;
 use prost::Message as _;
 use tokio::time::Instant;
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::commands::{ANSWER_GRACE, Executed, RETRY_TIMEOUT, to_result, too_long};
 
 /// The size of a log entry apart from its document.
 const ENTRY_OVERHEAD: usize = 128;
 
-impl Admin {
+impl LocalNode {
     pub(crate) async fn submit_document(&self, event_id: u64, request: &Request<'_>) -> Answer<Executed> {
         let handle = self.leading_replica(event_id)?;
         let mut document = document::to_proto(request).map_err(|_| too_long())?;

@@ -1,31 +1,31 @@
 //! The venue's own box office: the built-in partner of clerks who are not assigned to another. It has no API keys, so
 //! it sells only at the counter.
 
-use onsale_api::operation::{Answer, Operator};
-use onsale_cluster::map::Partner;
-use onsale_domain::ids::{ChannelId, PartnerId};
-use onsale_proto::log::v1::map_change::Change;
+use onsale_api::call::{Answer, Caller};
+use onsale_core::ids::{ChannelId, PartnerId};
+use onsale_log::v1::map_change::Change;
+use onsale_map::Partner;
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::commands::NO_CHANNEL;
 
 /// The channel is that of an organiser at the counter, so both see the same prices and seats.
-pub(crate) const SELLER: (PartnerId, ChannelId) = (onsale_domain::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
+pub const SELLER: (PartnerId, ChannelId) = (onsale_domain::orders::till::HOUSE_BOX_OFFICE, NO_CHANNEL);
 
-pub(crate) fn partner() -> Partner {
+pub fn partner() -> Partner {
     Partner { id: SELLER.0.0, name: onsale_api::ledger::HOUSE_BOX_OFFICE_NAME.into(), channel: SELLER.1.0 }
 }
 
-impl Admin {
+impl LocalNode {
     /// Returns `None` if another partner has the ID.
-    pub(crate) fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
+    pub fn house_box_office(&self) -> Option<(PartnerId, ChannelId)> {
         let (map, own) = (self.map(), partner());
         let is_available = map.partners.get(&own.id).is_none_or(|it| *it == own);
         is_available.then_some(SELLER)
     }
 
     /// Adds the partner before its first sale, so that reports can name it.
-    pub(crate) async fn add_house_box_office(&self, caller: &Operator) -> Answer<()> {
+    pub async fn add_house_box_office(&self, caller: &Caller) -> Answer<()> {
         let cluster = &self.parts.cluster;
         if caller.sells_as == Some(SELLER) && !cluster.map().partners.contains_key(&SELLER.0.0) {
             self.change_map(Change::PutPartner(partner().to_proto())).await?;

@@ -1,24 +1,20 @@
 //! Locks for each event or organiser, so that one tenant's slow request does not block other tenants.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use onsale_api::problem::Problem;
+use onsale_delivery::lock::lock;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::refusals::internal;
 
-/// Locks a mutex, even if it is poisoned.
-pub(crate) fn lock<T>(mutex: &std::sync::Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 #[derive(Default)]
-pub(crate) struct Locks<K>(std::sync::Mutex<BTreeMap<K, Arc<Mutex<()>>>>);
+pub struct Locks<K>(std::sync::Mutex<BTreeMap<K, Arc<Mutex<()>>>>);
 
 impl<K: Ord> Locks<K> {
-    pub(crate) async fn lock(&self, key: K) -> OwnedMutexGuard<()> {
+    pub async fn lock(&self, key: K) -> OwnedMutexGuard<()> {
         let lock = {
             let mut locks = lock(&self.0);
             // Drop the locks that nobody holds or waits for.
@@ -29,9 +25,9 @@ impl<K: Ord> Locks<K> {
     }
 }
 
-impl Admin {
+impl LocalNode {
     /// Parses a file of an event. See `parse_for`.
-    pub(crate) async fn parse<T: Send + 'static>(
+    pub async fn parse<T: Send + 'static>(
         &self,
         event_id: u64,
         work: impl FnOnce() -> T + Send + 'static,
@@ -40,7 +36,7 @@ impl Admin {
     }
 
     /// Parses a file on a blocking thread. Each organiser parses one file at a time, which bounds its memory use.
-    pub(crate) async fn parse_for<T: Send + 'static>(
+    pub async fn parse_for<T: Send + 'static>(
         &self,
         organiser: &str,
         work: impl FnOnce() -> T + Send + 'static,

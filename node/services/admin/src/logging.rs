@@ -93,7 +93,7 @@ impl Logs {
     }
 
     /// Replaces the filter. An invalid one changes nothing.
-    pub(crate) fn set_filter(&self, text: &str) -> Result<(), String> {
+    pub fn set_filter(&self, text: &str) -> Result<(), String> {
         let filter = EnvFilter::try_new(text).map_err(|error| error.to_string())?;
         let mut current = self.lock();
         (self.reload)(filter).map_err(|error| error.to_string())?;

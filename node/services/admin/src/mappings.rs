@@ -1,15 +1,15 @@
 //! Loads and saves an organiser's column mappings, for imports and bank statements.
 
-use onsale_api::operation::Answer;
+use onsale_api::call::Answer;
 use onsale_api::problem::Problem;
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_core::ids::IdempotencyKey;
+use onsale_domain::administration::import::mappings::ListMappings;
 use onsale_domain::command::Service;
-use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::organiser::mappings::ListMappings;
 use onsale_sheets::mapping::{BYTES_MAX, Mapping, Mappings};
 use serde::{Deserialize, Serialize};
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::refusals::internal;
 
 /// A saved mapping, with the last import that used it.
@@ -25,9 +25,9 @@ impl ImportMapping {
     }
 }
 
-impl Admin {
+impl LocalNode {
     /// Returns the saved mappings, and the one that a request gives as JSON.
-    pub(crate) async fn mappings(&self, organiser: &str, given: Option<&str>) -> Answer<Mappings> {
+    pub async fn mappings(&self, organiser: &str, given: Option<&str>) -> Answer<Mappings> {
         let mut mappings = Mappings::default();
         if let Some(json) = given.filter(|it| !it.is_empty()) {
             mappings.given = Mapping::from_json(json).map_err(Problem::bad_request)?;
@@ -42,7 +42,7 @@ impl Admin {
     }
 
     /// Adds the given mapping to the one that is saved for a layout.
-    pub(crate) async fn save_mapping(&self, organiser: &str, mappings: &Mappings, layout: &str) -> Answer<()> {
+    pub async fn save_mapping(&self, organiser: &str, mappings: &Mappings, layout: &str) -> Answer<()> {
         let merged = mappings.for_layout(layout);
         let is_unchanged = mappings.given.is_empty() || mappings.saved.get(layout) == Some(&merged);
         let (layout, mapping) = (layout.to_owned(), merged.to_json());
@@ -55,7 +55,7 @@ impl Admin {
     }
 
     /// Records that an import has used a layout's mapping, so that undoing it can forget the mapping.
-    pub(crate) async fn note_mapping_use(
+    pub async fn note_mapping_use(
         &self,
         organiser: &str,
         mappings: &Mappings,
@@ -75,7 +75,7 @@ impl Admin {
     }
 
     /// Forgets the mapping that an import was the last to use, because it may be the reason for undoing the import.
-    pub(crate) async fn forget_mapping(&self, organiser: &str, import_id: &str) -> Answer<()> {
+    pub async fn forget_mapping(&self, organiser: &str, import_id: &str) -> Answer<()> {
         let saved = self.query_organiser(organiser, &ListMappings).await?;
         let is_used = |json: &str| ImportMapping::read(json).is_some_and(|it| it.import_id == import_id);
         if let Some((layout, _)) = saved.iter().find(|(_, json)| is_used(json)) {

@@ -4,14 +4,14 @@
 //! The HTTP layer calls `check_in_scope` for every path that refers to orders. Lists filter by `confined_to` and
 //! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
 
-use onsale_api::operation::{Answer, Operator};
+use onsale_api::call::{Answer, Caller};
 use onsale_api::problem::{Problem, Reason};
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::ids::{HoldId, OrderId, PartnerId};
-use onsale_domain::organiser::customers::Viewer;
-use onsale_domain::rejection::Rejection;
+use onsale_domain::customers::Viewer;
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::commands::OPERATOR;
 
 /// The object that a request reads or changes.
@@ -23,24 +23,24 @@ pub enum Subject {
 }
 
 #[derive(Clone, Copy)]
-pub(crate) struct OrderScope {
-    pub(crate) partner: PartnerId,
+pub struct OrderScope {
+    pub partner: PartnerId,
     /// `None` if each event's policy decides.
     all_orders: Option<bool>,
 }
 
 impl OrderScope {
-    pub(crate) fn is_confined(self, sale: &Sale) -> bool {
+    pub fn is_confined(self, sale: &Sale) -> bool {
         self.viewer().is_confined(sale)
     }
 
-    pub(crate) fn viewer(self) -> Viewer {
+    pub fn viewer(self) -> Viewer {
         Viewer { partner: self.partner, all_orders: self.all_orders }
     }
 
     /// Returns whether an order is another partner's lease. It contains the codes of unsold tickets, so it is hidden
     /// even from a key that may handle all orders.
-    pub(crate) fn hides_lease(self, sale: &Sale, id: OrderId) -> bool {
+    pub fn hides_lease(self, sale: &Sale, id: OrderId) -> bool {
         sale.lease(id).is_ok() && sale.order(id).is_some_and(|it| it.partner != self.partner)
     }
 
@@ -65,9 +65,9 @@ impl OrderScope {
     }
 }
 
-impl Admin {
+impl LocalNode {
     /// Returns `None` for roles whose permissions apply to all partners.
-    pub(crate) fn order_scope(&self, caller: &Operator) -> Option<OrderScope> {
+    pub fn order_scope(&self, caller: &Caller) -> Option<OrderScope> {
         caller.role.is_clerk().then(|| {
             let map = self.map();
             let key = map.keys.get(&caller.key_id);
@@ -83,7 +83,7 @@ impl Admin {
     }
 
     /// Reports an order or hold outside the caller's scope as unknown.
-    pub async fn check_in_scope(&self, caller: &Operator, event_id: u64, subject: Subject) -> Answer<()> {
+    pub async fn check_in_scope(&self, caller: &Caller, event_id: u64, subject: Subject) -> Answer<()> {
         if let Some(scope) = self.order_scope(caller) {
             self.query(event_id, move |sale, _| scope.check(sale, subject)).await??;
         }
@@ -91,11 +91,7 @@ impl Admin {
     }
 
     /// Returns the only partner whose orders the caller may list in an event or, without one, in every event.
-    pub(crate) async fn confined_to(
-        &self,
-        scope: Option<OrderScope>,
-        event_id: Option<u64>,
-    ) -> Answer<Option<PartnerId>> {
+    pub async fn confined_to(&self, scope: Option<OrderScope>, event_id: Option<u64>) -> Answer<Option<PartnerId>> {
         let Some(scope) = scope else {
             return Ok(None);
         };

@@ -2,41 +2,36 @@
 
 use futures::future::BoxFuture;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_api::operation::{Answer, Operator};
+use onsale_api::call::{Answer, Caller};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::Applied;
 use onsale_cluster::author;
+use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_domain::command::Service;
-use onsale_domain::ids::{IdempotencyKey, SaleId};
-use onsale_domain::organiser::NumberedQuery;
+use onsale_domain::sale::organiser::NumberedQuery;
 use onsale_engine::organisers::{Freshness, Organisers};
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::commands::to_result;
 
-impl Admin {
-    pub(crate) fn organiser_client(&self) -> Organisers {
+impl LocalNode {
+    pub fn organiser_client(&self) -> Organisers {
         Organisers::new(self.router().clone(), self.parts.gateway.clone())
     }
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
-    pub(crate) async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
+    pub async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
         let id = self.organiser_client().ensure(name).await;
         Ok(id.map_err(unavailable)?)
     }
 
-    pub(crate) async fn run_for_organiser(&self, name: &str, key: IdempotencyKey, command: Service) -> Answer<Applied> {
+    pub async fn run_for_organiser(&self, name: &str, key: IdempotencyKey, command: Service) -> Answer<Applied> {
         let id = self.ensure_organiser(name).await?;
         author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
     }
 
     /// Runs a command on an event or an organiser.
-    pub(crate) fn run_for_actor(
-        &self,
-        id: u64,
-        key: IdempotencyKey,
-        command: Service,
-    ) -> BoxFuture<'_, Answer<Applied>> {
+    pub fn run_for_actor(&self, id: u64, key: IdempotencyKey, command: Service) -> BoxFuture<'_, Answer<Applied>> {
         Box::pin(async move {
             self.require_level(command.kind().about().level)?;
             let client = self.organiser_client();
@@ -50,21 +45,21 @@ impl Admin {
     }
 
     /// Reads an organiser, including every acknowledged change.
-    pub(crate) async fn query_organiser<Q: NumberedQuery>(&self, name: &str, query: &Q) -> Answer<Q::Output> {
+    pub async fn query_organiser<Q: NumberedQuery>(&self, name: &str, query: &Q) -> Answer<Q::Output> {
         let client = self.organiser_client();
         let result = client.query(name, query, Freshness::Latest).await;
         Ok(result.map_err(unavailable)?)
     }
 
     /// Returns the organisers that have an actor, as far as the caller may see them.
-    pub(crate) fn organisers_visible_to(&self, caller: &Operator) -> Vec<String> {
+    pub fn organisers_visible_to(&self, caller: &Caller) -> Vec<String> {
         let map = self.map();
         let names = map.organisers.values().map(|entry| &entry.organiser);
         names.filter(|name| caller.can_access(name)).cloned().collect()
     }
 }
 
-pub(crate) fn unavailable(failure: FailureReason) -> Problem {
+pub fn unavailable(failure: FailureReason) -> Problem {
     match failure {
         FailureReason::NoLeader => Problem::new(
             Reason::NoLeader,

@@ -1,32 +1,34 @@
 //! Reads and writes an organiser's *records*, its cash sessions and halls, wherever they are: in the cluster map until
 //! they have been migrated, and then in the organiser's actor. The same queries run on both.
 
-pub(crate) mod legacy;
+pub mod legacy;
 
 use std::collections::BTreeSet;
 
 use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
-use onsale_api::operation::{Answer, Refusal};
+use onsale_api::call::{Answer, Refusal};
 use onsale_api::problem::Problem;
-use onsale_cluster::map::MapRejection;
+use onsale_cluster::author;
+use onsale_core::ids::IdempotencyKey;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
 use onsale_domain::command::Service;
-use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::organiser::{IsMigrated, Organiser};
-use onsale_domain::rejection::Rejection;
+use onsale_domain::sale::organiser::{IsMigrated, Organiser};
 use onsale_engine::organisers::Freshness;
+use onsale_map::MapRejection;
 
 use self::legacy::RecordQuery;
-use crate::Admin;
+use crate::LocalNode;
 use crate::organisers::unavailable;
 use crate::refusals::rejected;
 
 /// The most organisers that one request reads at a time.
 const CONCURRENCY: usize = 64;
 
-impl Admin {
+impl LocalNode {
     /// Returns `only`, or else every organiser that may have records.
-    pub(crate) fn record_owners(&self, only: Option<&str>) -> Vec<String> {
+    pub fn record_owners(&self, only: Option<&str>) -> Vec<String> {
         let map = self.map();
         let all = || {
             let mut names = map.owners_of_records();
@@ -37,7 +39,7 @@ impl Admin {
         names.into_iter().map(str::to_owned).collect()
     }
 
-    pub(crate) fn read_records<'a, Q: RecordQuery>(
+    pub fn read_records<'a, Q: RecordQuery>(
         &'a self,
         owner: &'a str,
         query: &'a Q,
@@ -59,7 +61,7 @@ impl Admin {
     }
 
     /// Runs a query for each owner, and returns the results with their names.
-    pub(crate) async fn read_each<Q: RecordQuery>(
+    pub async fn read_each<Q: RecordQuery>(
         &self,
         owners: Vec<String>,
         query: &Q,
@@ -77,7 +79,7 @@ impl Admin {
     }
 
     /// Finds a record among those of `only`, or else of all organisers, starting with the `likely` one and the platform.
-    pub(crate) async fn find_record<T, Q>(
+    pub async fn find_record<T, Q>(
         &self,
         only: Option<&str>,
         likely: &str,
@@ -103,7 +105,7 @@ impl Admin {
 
     /// Returns another organiser that has the record. Callers choose the IDs, and the platform's staff see those of all
     /// organisers. One that is unavailable is skipped, so that it cannot stop the others' work.
-    pub(crate) async fn other_owner<T, Q>(&self, owner: &str, query: &Q) -> Option<String>
+    pub async fn other_owner<T, Q>(&self, owner: &str, query: &Q) -> Option<String>
     where
         Q: RecordQuery<Output = Option<T>>,
     {
@@ -114,7 +116,7 @@ impl Admin {
     }
 
     /// Runs a command on the organiser. `errors` gives the errors that callers get for its rejections.
-    pub(crate) async fn write_record(
+    pub async fn write_record(
         &self,
         owner: &str,
         command: Service,
@@ -129,4 +131,37 @@ impl Admin {
         }
         result.map(drop)
     }
+
+    /// Makes sure that the organiser's actor exists and has its records. Returns whether they had to be copied.
+    pub async fn migrate(&self, name: &str) -> Answer<bool> {
+        let id = self.ensure_organiser(name).await?;
+        let map = self.map();
+        if !map.has_records_of(name) || self.query_organiser(name, &IsMigrated).await? {
+            return Ok(false);
+        }
+        let adopt = |sessions, halls, is_last| {
+            let command = Service::AdoptRecords { sessions, halls, is_last };
+            author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), command))
+        };
+        let halls = legacy::halls(name, map.halls.of(None));
+        let sessions = legacy::sessions(name, map.tills.iter());
+        for hall in halls {
+            adopt(Vec::new(), vec![hall], false).await?;
+        }
+        let (mut batch, mut bytes) = (Vec::new(), 0);
+        for session in sessions {
+            bytes += session.to_bytes().len();
+            batch.push(session);
+            if bytes >= BATCH_BYTES {
+                adopt(std::mem::take(&mut batch), Vec::new(), false).await?;
+                bytes = 0;
+            }
+        }
+        adopt(batch, Vec::new(), true).await?;
+        tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
+        Ok(true)
+    }
 }
+
+/// A command is sent once its sessions have this size.
+const BATCH_BYTES: usize = 32 << 10;

@@ -2,23 +2,23 @@
 
 use onsale_actors::sale::{ReadFailure, RoomView};
 use onsale_actors::sales::CreateFailure;
-use onsale_api::operation::{Answer, NewRoom, Refusal};
+use onsale_api::call::{Answer, NewRoom, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::{rejection, responses, timestamp};
 use onsale_cluster::group::BarrierFailure;
-use onsale_cluster::map::MapRejection;
 use onsale_cluster::node::{AdminFailure, MapFailure};
-use onsale_cluster::types::{GroupId, NodeId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waiting_room::RoomPhase;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_core::rejection::Rejection;
+use onsale_core::rules::SaleRules;
+use onsale_core::waiting_room::RoomPhase;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, MapRejection, NodeId, ROOT_GROUP};
+use onsale_units::Message;
 
-use crate::Admin;
+use crate::LocalNode;
 
-impl Admin {
-    pub(crate) async fn change_map(&self, change: Change) -> Answer<()> {
+impl LocalNode {
+    pub async fn change_map(&self, change: Change) -> Answer<()> {
         let destination = self.destination_in_map(&change).unwrap_or_default();
         let write = async move {
             let result = self.parts.cluster.change_map(change).await;
@@ -38,14 +38,14 @@ impl Admin {
     }
 
     /// Redirects to a group's leader, if that is another node.
-    pub(crate) fn redirect_to_leader(&self, group: GroupId) -> Refusal {
+    pub fn redirect_to_leader(&self, group: GroupId) -> Refusal {
         match self.parts.cluster.leader(group) {
             Some(node) => self.redirect_to(node),
             None => no_leader(),
         }
     }
 
-    pub(crate) fn read_failed(&self, failure: ReadFailure) -> Refusal {
+    pub fn read_failed(&self, failure: ReadFailure) -> Refusal {
         match failure {
             ReadFailure::Frozen => Problem::new(
                 Reason::SaleFrozen,
@@ -57,7 +57,7 @@ impl Admin {
         }
     }
 
-    pub(crate) fn create_failed(&self, failure: CreateFailure, group: GroupId) -> Refusal {
+    pub fn create_failed(&self, failure: CreateFailure, group: GroupId) -> Refusal {
         match failure {
             CreateFailure::Invalid(reason) => Problem::new(Reason::InvalidPlan, reason).into(),
             CreateFailure::NotLeader => self.redirect_to_leader(group),
@@ -73,7 +73,7 @@ impl Admin {
         }
     }
 
-    pub(crate) fn admin_failed(&self, failure: AdminFailure) -> Refusal {
+    pub fn admin_failed(&self, failure: AdminFailure) -> Refusal {
         match failure {
             AdminFailure::UnknownGroup(group) => self.redirect_to_leader(group),
             AdminFailure::NoLeader(group) => {
@@ -83,32 +83,52 @@ impl Admin {
             AdminFailure::Map(failure) => map_change_failed(failure),
         }
     }
+
+    /// Redirects a request that is addressed to another node.
+    pub fn require_local(&self, node_id: u64) -> Answer<()> {
+        if node_id == self.parts.cluster.node_id() {
+            return Ok(());
+        }
+        if self.is_member(node_id) {
+            return Err(self.redirect_to(node_id));
+        }
+        Err(Problem::new(Reason::UnknownNode, format!("there is no node {node_id}")).into())
+    }
+
+    pub fn check_group(&self, group: GroupId) -> Result<(), Problem> {
+        let map = self.map();
+        if group == ROOT_GROUP || map.groups.contains_key(&group) {
+            return Ok(());
+        }
+        let problem = Problem::new(Reason::UnknownGroup, format!("there is no group {group}"));
+        Err(problem.with("group_id", group))
+    }
 }
 
-pub(crate) fn internal(error: impl std::fmt::Display) -> Problem {
+pub fn internal(error: impl std::fmt::Display) -> Problem {
     Problem::new(Reason::Internal, error.to_string())
 }
 
-pub(crate) fn plan_too_large(bytes: usize, bytes_max: usize) -> Problem {
+pub fn plan_too_large(bytes: usize, bytes_max: usize) -> Problem {
     let reason = "the seating plan exceeds the maximum size of a log entry. Shorten its labels, or \
          increase log.segment_mib on every node";
     Problem::new(Reason::TooLarge, reason).with("bytes", bytes).with("max", bytes_max)
 }
 
-pub(crate) fn no_leader() -> Refusal {
+pub fn no_leader() -> Refusal {
     let reason = "the event's group has no leader, so no changes were made. Try again shortly";
     Problem::new(Reason::NoLeader, reason).into()
 }
 
 /// Returns the error for an event whose creation was interrupted.
-pub(crate) fn creation_unfinished(event_id: u64) -> Problem {
+pub fn creation_unfinished(event_id: u64) -> Problem {
     let reason = "the event has not been fully created. Repeat the request that created it, with the \
          same Idempotency-Key";
     Problem::new(Reason::Conflict, reason).with("event_id", event_id)
 }
 
 /// Returns an error if the channels' minimum quotas (*floors*) add up to more seats than the venue has.
-pub(crate) fn minimum_quotas_problem(rules: &SaleRules, seats: u64) -> Option<Problem> {
+pub fn minimum_quotas_problem(rules: &SaleRules, seats: u64) -> Option<Problem> {
     let floors: u64 = rules.channels.iter().map(|it| u64::from(it.floor)).sum();
     if floors <= seats {
         return None;
@@ -119,7 +139,7 @@ pub(crate) fn minimum_quotas_problem(rules: &SaleRules, seats: u64) -> Option<Pr
 }
 
 /// Returns the error for manually opening a sale whose waiting room has not opened yet.
-pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
+pub fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
     let opens_at = timestamp::format(room.open_at_ms as i64);
     let reason = match room.phase {
         RoomPhase::Open => return None,
@@ -138,7 +158,7 @@ pub(crate) fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
 }
 
 /// Adds the specific error to the sale's generic rejection of a waiting room's plan.
-pub(crate) fn explain_room(answer: Answer<responses::Applied>, error: Option<String>) -> Answer<responses::Applied> {
+pub fn explain_room(answer: Answer<responses::Applied>, error: Option<String>) -> Answer<responses::Applied> {
     let invalid = rejection::name(Rejection::RoomPlanInvalid);
     match (answer, error) {
         (Err(Refusal::Problem(problem)), Some(error)) if problem.reason == invalid => {
@@ -149,11 +169,11 @@ pub(crate) fn explain_room(answer: Answer<responses::Applied>, error: Option<Str
 }
 
 /// Describes the first invalid setting of a waiting room.
-pub(crate) fn room_error(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
+pub fn room_error(room: &NewRoom, now_ms: u64, zone: &Zone) -> Option<String> {
     times_error(room.lobby_at_ms, room.open_at_ms, now_ms, zone).or_else(|| room.validation_error())
 }
 
-pub(crate) fn times_error(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64, zone: &Zone) -> Option<String> {
+pub fn times_error(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64, zone: &Zone) -> Option<String> {
     let show = |at_ms: u64| zone.local(at_ms as i64);
     if open_at_ms <= now_ms {
         let (opens_at, now) = (show(open_at_ms), show(now_ms));
@@ -165,7 +185,7 @@ pub(crate) fn times_error(lobby_at_ms: u64, open_at_ms: u64, now_ms: u64, zone: 
     })
 }
 
-pub(crate) fn map_change_failed(failure: MapFailure) -> Refusal {
+pub fn map_change_failed(failure: MapFailure) -> Refusal {
     match failure {
         MapFailure::Rejected(rejection) => rejected(rejection).into(),
         MapFailure::Migrating => Problem::new(Reason::NotReady, failure.to_string()).into(),
@@ -177,7 +197,7 @@ pub(crate) fn map_change_failed(failure: MapFailure) -> Refusal {
     }
 }
 
-pub(crate) fn rejected(rejection: MapRejection) -> Problem {
+pub fn rejected(rejection: MapRejection) -> Problem {
     let reason = match rejection {
         MapRejection::Empty | MapRejection::BadValue => Reason::BadRequest,
         MapRejection::UnknownNode => {
@@ -227,10 +247,14 @@ pub(crate) fn rejected(rejection: MapRejection) -> Problem {
     problem
 }
 
+pub fn conflict(reason: impl Into<Message>) -> Refusal {
+    Problem::new(Reason::Conflict, reason).into()
+}
+
 #[cfg(test)]
 mod tests {
-    use onsale_domain::waiting_room::LaneRules;
-    use onsale_domain::waiting_room::pace::AdmissionLimits;
+    use onsale_core::waiting_room::LaneRules;
+    use onsale_core::waiting_room::pace::AdmissionLimits;
     use onsale_engine::example::open_room;
 
     use super::*;

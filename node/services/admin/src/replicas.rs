@@ -3,19 +3,19 @@
 use std::sync::Arc;
 
 use onsale_actors::SaleHandle;
-use onsale_api::operation::Answer;
+use onsale_api::call::Answer;
 use onsale_domain::Sale;
 use onsale_proto::channel::v1::SeatMap;
 
-use crate::Admin;
+use crate::LocalNode;
 use crate::refusals::internal;
 
 /// The most orders or tickets in one read, which blocks the sale's actor.
-pub(crate) const PAGE_SIZE: u32 = 1_000;
+pub const PAGE_SIZE: u32 = 1_000;
 
-impl Admin {
+impl LocalNode {
     /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
-    pub(crate) async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
+    pub async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
         let replica = self.leading_replica(event_id)?;
         let proof = replica.read_barrier().await;
         proof.map_err(|failure| self.read_failed(failure))?;
@@ -32,7 +32,7 @@ impl Admin {
         result.map_err(|failure| self.read_failed(failure))
     }
 
-    /// Like [`Admin::read`], but at the event's leader, so that it sees every acknowledged change.
+    /// Like [`LocalNode::read`], but at the event's leader, so that it sees every acknowledged change.
     pub async fn query<T: Send + 'static>(
         &self,
         event_id: u64,
@@ -41,7 +41,7 @@ impl Admin {
         self.read(&self.fresh_replica(event_id).await?, read).await
     }
 
-    pub(crate) async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
+    pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
         let layout = replica.layout().await;
         let layout = layout.map_err(|failure| self.read_failed(failure))?;
         let map = self.seat_name_cache.map(&layout);

@@ -5,30 +5,28 @@
 //! values go into the audit record of the same log entry, and to the owners (`emails`, `outbox`).
 
 mod emails;
-mod outbox;
+pub(crate) mod outbox;
 mod policy;
 mod settings;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use onsale_api::operation::{Answer, Operator, Refusal};
+use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::author;
-use onsale_domain::ids::IdempotencyKey;
-use onsale_proto::log::v1::change_owner_emails::Step;
+use onsale_core::ids::IdempotencyKey;
+use onsale_log::v1::change_owner_emails::Step;
 use onsale_units::Message;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 
-use crate::Admin;
-
-pub(crate) use self::outbox::LocalOutbox;
+use crate::LocalNode;
 
 /// Keeps an audit record within a command record.
 const VALUE_CHARS_MAX: usize = 500;
 const MAIL_SERVER: &str = "mail_server";
 /// A download cannot be undone, so it has its own email.
-pub(crate) const RECOVERY_FILE: &str = "recovery_file";
+pub const RECOVERY_FILE: &str = "recovery_file";
 
 tokio::task_local! {
     static REQUESTER: Option<Requester>;
@@ -47,12 +45,12 @@ pub struct Requester {
 }
 
 impl Requester {
-    pub fn new(admin: &Admin, caller: &Operator, key: IdempotencyKey) -> Requester {
+    pub fn new(node: &LocalNode, caller: &Caller, key: IdempotencyKey) -> Requester {
         Requester {
             key_id: caller.key_id.clone(),
             call: key.0 as u64,
             // A destination never expires (0), so it would outlive such a caller's access.
-            is_temporary: admin.must_not_outlive(caller, 0).is_err(),
+            is_temporary: node.must_not_outlive(caller, 0).is_err(),
             unconfirmed: None,
         }
     }
@@ -63,8 +61,8 @@ impl Requester {
     }
 
     /// Returns the current requester, for work that another task carries out later.
-    pub(crate) fn deferred(admin: &Admin) -> Option<Requester> {
-        Some(Requester { unconfirmed: admin.require_confirmation().err(), ..Requester::current()? })
+    pub fn deferred(node: &LocalNode) -> Option<Requester> {
+        Some(Requester { unconfirmed: node.require_confirmation().err(), ..Requester::current()? })
     }
 
     fn current() -> Option<Requester> {
@@ -74,7 +72,7 @@ impl Requester {
 
 /// The values of a destination that a write changes.
 #[derive(Default)]
-pub(crate) struct DestinationChange {
+pub struct DestinationChange {
     /// A key of the table `destination` in the language files.
     kind: &'static str,
     /// Empty for the platform.
@@ -92,12 +90,12 @@ pub(crate) struct DestinationChange {
 }
 
 impl DestinationChange {
-    pub(crate) fn new(kind: &'static str, organiser: &str) -> Self {
+    pub fn new(kind: &'static str, organiser: &str) -> Self {
         DestinationChange { kind, organiser: organiser.to_owned(), ..Default::default() }
     }
 
     /// Adds a value, unless it stays the same.
-    pub(crate) fn value(mut self, name: &str, old: impl ToString, new: impl ToString) -> Self {
+    pub fn value(mut self, name: &str, old: impl ToString, new: impl ToString) -> Self {
         let (old, new) = (old.to_string(), new.to_string());
         if old != new {
             let shorten = |text: String| match text.char_indices().nth(VALUE_CHARS_MAX) {
@@ -110,7 +108,7 @@ impl DestinationChange {
     }
 
     /// Notes that a secret changes, without its values.
-    pub(crate) fn secret(mut self, name: &str, is_changed: bool) -> Self {
+    pub fn secret(mut self, name: &str, is_changed: bool) -> Self {
         if is_changed {
             self.values.push([name.replace(' ', "_"), "***".into(), "***".into()]);
         }
@@ -127,9 +125,9 @@ impl DestinationChange {
     }
 }
 
-impl Admin {
+impl LocalNode {
     /// Checks that the current request may change a destination. The node's own work always may.
-    pub(crate) fn require_owner(&self) -> Result<(), Problem> {
+    pub fn require_owner(&self) -> Result<(), Problem> {
         match Requester::current() {
             Some(Requester { is_temporary: true, .. }) => {
                 Err(Problem::new(Reason::Forbidden, onsale_units::message!("destination.expires")))
@@ -145,11 +143,7 @@ impl Admin {
     }
 
     /// Runs the `write` that makes a change, if the current request may make it.
-    pub(crate) async fn change_destination<T>(
-        &self,
-        change: DestinationChange,
-        write: BoxFuture<'_, Answer<T>>,
-    ) -> Answer<T> {
+    pub async fn change_destination<T>(&self, change: DestinationChange, write: BoxFuture<'_, Answer<T>>) -> Answer<T> {
         if change.values.is_empty() {
             return write.await;
         }

@@ -2,29 +2,30 @@
 
 use std::sync::Arc;
 
-use onsale_api::operation::{Answer, Refusal};
+use onsale_api::call::{Answer, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
-use onsale_domain::command::{RefundTerms, Service};
-use onsale_domain::exchange::queries::EventQuery;
-use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::CounterQuote;
-use onsale_domain::season::queries::{EventPart, GetPart, QuoteRefund};
-use onsale_domain::vault::Envelope;
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_domain::box_office::{QuoteRefund, RefundTerms};
+use onsale_domain::command::Service;
+use onsale_domain::event::queries::EventQuery;
+use onsale_domain::exchanges::CounterQuote;
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::packages::seasons::queries::{EventPart, GetPart};
 
-use crate::Admin;
+use crate::LocalNode;
 
 /// The tickets that a refund takes back in one event.
-pub(crate) struct PartRefund {
+pub struct PartRefund {
     pub event_id: u64,
     pub places: Vec<u16>,
     pub quote: CounterQuote,
 }
 
-impl Admin {
+impl LocalNode {
     /// Runs a query on an event's leader, without redirecting the request.
-    pub(crate) async fn try_event_query<Q: EventQuery>(
+    pub async fn try_event_query<Q: EventQuery>(
         &self,
         event_id: u64,
         query: Q,
@@ -33,24 +34,19 @@ impl Admin {
         Ok(read.await.map_err(|reason| Problem::failed(reason, 0))?)
     }
 
-    pub(crate) async fn event_query<Q: EventQuery>(&self, event_id: u64, query: Q) -> Answer<Q::Output> {
+    pub async fn event_query<Q: EventQuery>(&self, event_id: u64, query: Q) -> Answer<Q::Output> {
         Ok(self.try_event_query(event_id, query).await?.map_err(Problem::rejected)?)
     }
 
     /// Works like `encrypt_person` for an event that another node may lead. The event checks the master key itself.
-    pub(crate) async fn encrypt_for_part(
-        &self,
-        event_id: u64,
-        partner: PartnerId,
-        person: &Person,
-    ) -> Answer<Arc<Envelope>> {
+    pub async fn encrypt_for_part(&self, event_id: u64, partner: PartnerId, person: &Person) -> Answer<Arc<Envelope>> {
         let router = Arc::clone(self.router());
         let envelope = onsale_engine::privacy_search::encrypt_person(router as _, (event_id, partner), person);
         Ok(envelope.await.map_err(Problem::rejected)?)
     }
 
     /// Returns the parts of a season ticket in its organiser's events. Any other order has none.
-    pub(crate) async fn season_parts(&self, event_id: u64, order: OrderId) -> Answer<Vec<(u64, EventPart)>> {
+    pub async fn season_parts(&self, event_id: u64, order: OrderId) -> Answer<Vec<(u64, EventPart)>> {
         let read = self
             .query(event_id, move |sale, _| (sale.season_events(order), sale.season(order).map(|it| it.terms.clone())));
         let (mut events, terms) = read.await?;
@@ -76,7 +72,7 @@ impl Admin {
     }
 
     /// Quotes a refund in a season ticket's other events. Only a void includes those that have started.
-    pub(crate) async fn quote_other_parts(
+    pub async fn quote_other_parts(
         &self,
         (own_id, order): (u64, OrderId),
         places: &[u16],
@@ -101,7 +97,7 @@ impl Admin {
     }
 
     /// Names the holder in a season ticket's other events, except where the ticket is gone or has another holder.
-    pub(crate) async fn name_other_parts(
+    pub async fn name_other_parts(
         &self,
         own_id: u64,
         key: IdempotencyKey,

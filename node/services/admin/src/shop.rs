@@ -8,27 +8,21 @@ use std::sync::Arc;
 use anyhow::{Context as _, anyhow, ensure};
 use onsale_auth::key;
 use onsale_auth::secret::random;
-use onsale_cluster::map::Partner;
 use onsale_cluster::node::MapFailure;
+use onsale_delivery::links::ID;
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::privacy_search::verified_master_keys;
-use onsale_proto::log::v1::PutKey;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutKey;
+use onsale_log::v1::map_change::Change;
+use onsale_map::Partner;
 
-use crate::Admin;
+use crate::LocalNode;
 
-/// The shop's partner ID, which is also its sales channel.
-pub const ID: u16 = onsale_engine::shops::OWN_SHOP.0;
 /// The key's ID is fixed, so that if several nodes create the key at the same time, only one succeeds.
 const KEY_ID: [u8; 4] = [0, 6, 0, 0];
 
-pub(crate) fn partner() -> Partner {
+pub fn partner() -> Partner {
     Partner { id: ID.into(), name: onsale_engine::shops::OWN_SHOP.1.into(), channel: ID }
-}
-
-/// Returns the secret that seals the shop's links, unless the configuration has one.
-pub fn secret(master: &MasterKeys) -> String {
-    hex::encode(master.derive_revocable("shop secret", &[]))
 }
 
 /// The salt is random, so the key that replaces a revoked one differs from it.
@@ -38,7 +32,7 @@ fn derived_key(master: &MasterKeys, salt: &[u8]) -> Option<key::NewKey> {
     Some(key::make(bytes.try_into().ok()?))
 }
 
-pub(crate) fn new_key(master: &MasterKeys) -> anyhow::Result<PutKey> {
+pub fn new_key(master: &MasterKeys) -> anyhow::Result<PutKey> {
     let key = derived_key(master, &random::<16>()?).context("cannot derive a key")?;
     Ok(PutKey {
         key_id: key.key_id,
@@ -49,9 +43,13 @@ pub(crate) fn new_key(master: &MasterKeys) -> anyhow::Result<PutKey> {
     })
 }
 
-impl Admin {
+impl LocalNode {
+    pub fn link_to_shop(&self, links: crate::ShopLinks) {
+        self.shop_links.get_or_init(|| links);
+    }
+
     /// Adds the shop's partner, unless a partner has its ID.
-    pub(crate) async fn add_shop_partner(&self) -> Result<(), MapFailure> {
+    pub async fn add_shop_partner(&self) -> Result<(), MapFailure> {
         let cluster = &self.parts.cluster;
         if !cluster.map().partners.contains_key(&u32::from(ID)) {
             cluster.change_map(Change::PutPartner(partner().to_proto())).await?;

@@ -14,6 +14,7 @@ use tokio::task::{JoinError, JoinHandle};
 use crate::refusals::internal;
 
 type Value = Box<dyn Any + Send>;
+
 type Read = Box<dyn FnOnce(&Sale, u64) -> Value + Send>;
 
 /// Runs `work` on a blocking thread.
@@ -25,7 +26,7 @@ pub(crate) async fn spawn_blocking<T: Send + 'static>(
 }
 
 /// Runs `work` on a blocking thread, and reports a panic as an internal error.
-pub(crate) async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
+pub async fn blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'static) -> Result<T, Problem> {
     let result = spawn_blocking(work).await;
     result.map_err(internal)
 }

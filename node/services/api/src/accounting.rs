@@ -10,7 +10,7 @@ use crate::problem::Problem;
 use crate::reports::Format;
 use crate::time_zone::Zone;
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AccountingQuery {
     /// The start of the period (inclusive), such as 2027-01-01. Without an offset, it is each venue's local time.
@@ -33,7 +33,7 @@ pub struct AccountingQuery {
 }
 
 /// What the period selects: each `transaction` in it (the default), or all transactions of each `performance` in it.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountingBasis {
     Transaction,
@@ -41,7 +41,7 @@ pub enum AccountingBasis {
 }
 
 /// What a row adds up: one `event` (the default), or the transactions of one `day` or `month`.
-#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum AccountingRows {
     #[default]

@@ -29,7 +29,7 @@ pub struct AgentView {
     pub event_ids: Vec<u64>,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct InviteAgent {
     /// The agent's business name. People who are invited under one name share its orders and statement.
@@ -49,26 +49,26 @@ pub struct InvitedAgent {
     pub invitation: MemberLink,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ExcludePartner {
     pub is_excluded: bool,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MarkShop {
     pub is_shop: bool,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RestrictSellers {
     /// Whether only the shop, the organiser's counter and invited partners may sell.
     pub invited_only: bool,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SellerScope {
     /// Applies to all dates of the event's series, including later ones.

@@ -30,7 +30,7 @@ pub struct BackupDestination {
     pub keep_days: Option<u32>,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TestBackup {
     /// Without it, the running backup is tested.

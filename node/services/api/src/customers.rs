@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::reports::Format;
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CustomerQuery {
     /// An email address, whole words of a name or an address, a phone number, or a partner's subject.
@@ -26,14 +26,14 @@ pub struct CustomerQuery {
     pub page: Option<String>,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct MergeCustomer {
     /// The customer who becomes part of this one.
     pub duplicate_id: String,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CorrectCustomer {
     /// The address to which all of the customer's purchases move.

@@ -1,7 +1,7 @@
 //! The kinds of debt to a buyer, as requests and responses name them.
 
-use onsale_domain::after_sale::Creditor;
-use onsale_domain::ids::OrderId;
+use onsale_core::ids::OrderId;
+use onsale_domain::money::Creditor;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct GiftCardQuery {
     /// Defaults to the caller's organiser.
@@ -16,11 +16,13 @@ pub struct GiftCardQuery {
 }
 
 /// Set exactly one field.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeGiftCard {
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub is_blocked: Option<bool>,
     /// Lets the tickets that the card has paid for admit although its own payment is disputed or was taken back.
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub is_honoured: Option<bool>,
 }
 

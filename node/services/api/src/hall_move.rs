@@ -2,14 +2,14 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::reseating::{Assignment, Obstacle};
+use onsale_core::ids::SeatRef;
+use onsale_domain::administration::plan::reseating::{Assignment, Obstacle};
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use crate::operation::EventChange;
+use crate::call::EventChange;
 use crate::performance::Details;
 use crate::problem::Problem;
 

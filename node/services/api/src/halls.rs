@@ -1,8 +1,8 @@
 //! JSON types for halls (saved, reusable seating plans), and their conversion to and from the stored form.
 
-use onsale_cluster::map::Halls;
+use onsale_log::v1::{HallCategory, PutHall};
+use onsale_map::Halls;
 use onsale_plan::{Normalised, Options, PlanError};
-use onsale_proto::log::v1::{HallCategory, PutHall};
 use onsale_units::Message;
 use prost::Message as _;
 use schemars::JsonSchema;

@@ -6,21 +6,20 @@
 mod settlement;
 pub mod statement;
 
-use onsale_domain::ledger::{Account, Cause, Ledger, Leg};
+use onsale_domain::money::ledger::{Account, Cause, Ledger, Leg};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+pub use self::settlement::{Parties, SettledAccounts};
 use crate::text::id_text;
 use crate::{responses, timestamp};
-
-pub use self::settlement::{Parties, SettledAccounts};
 
 /// The name of the built-in partner `HOUSE_BOX_OFFICE`. A partner with that ID but another name predates it, and is an
 /// ordinary partner.
 pub const HOUSE_BOX_OFFICE_NAME: &str = "Box office";
 
 /// Names the holder of an account for all of an event's payments.
-#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetAccountHolder {
     /// The name of a payment account, or an IBAN.

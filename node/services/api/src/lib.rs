@@ -1,13 +1,15 @@
 //! The types of the cluster API, shared by the node and by `ctl`. This crate serves nothing and holds no state.
 //!
-//! [`requests`] are validated and converted to the types in [`operation`]. A call returns one of the [`responses`] or a
-//! [`problem`]. Type names and doc comments appear in the OpenAPI document, so a renamed type needs
-//! `#[schemars(rename)]`.
+//! Each of the [`operations`] is a type, as [`operation`] describes. It takes one of the [`requests`], and returns one
+//! of the [`responses`] or a [`problem`]. Type names and doc comments appear in the OpenAPI document, so a renamed type
+//! needs `#[schemars(rename)]`.
 
 pub mod accounting;
 pub mod agents;
 pub mod attendance;
+pub mod audit;
 pub mod backup;
+pub mod call;
 pub mod checklist;
 pub mod customers;
 pub mod debt_kind;
@@ -19,6 +21,7 @@ pub mod gap;
 pub mod gift_cards;
 pub mod hall_move;
 pub mod halls;
+pub mod imports;
 pub mod invitation;
 pub mod ledger;
 pub mod listing;
@@ -29,6 +32,7 @@ pub mod marketing;
 pub mod master_key;
 pub mod members;
 pub mod operation;
+pub mod operations;
 pub mod pairing;
 pub mod partner_webhooks;
 pub mod performance;
@@ -43,6 +47,7 @@ pub mod products;
 pub mod profile;
 pub mod promo_codes;
 pub mod promotion;
+pub mod queue_evidence;
 pub mod recovery;
 pub mod rehearsal;
 pub mod rejection;
@@ -58,6 +63,7 @@ pub mod shared_codes;
 pub mod shedding;
 pub mod sso;
 pub mod stored_policy;
+pub mod table;
 pub mod team;
 pub mod team_security;
 pub mod terms;

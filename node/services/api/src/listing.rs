@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
+use onsale_log::v1 as log;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::log::v1 as log;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,6 +1,6 @@
 //! An organiser's mail server as JSON, and its validation.
 
-use onsale_proto::log::v1 as pb;
+use onsale_log::v1 as pb;
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,6 +1,6 @@
 //! JSON types for customers' tags and their consent to marketing.
 
-use onsale_domain::organiser::customers::tags::Tag;
+use onsale_domain::customers::tags::Tag;
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -31,7 +31,7 @@ pub struct TagRule {
     pub ticket_type: String,
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct AssignTags {
     /// The names of tags. A new name creates a tag.

@@ -1,9 +1,9 @@
 //! Membership plans and their cards. Dates are local to the plan, like 2027-12-31, and both ends are included.
 
 use jiff::civil::{Date, date};
-use onsale_domain::ids::SaleId;
-use onsale_domain::memberships::{Day, Period, Plan, SEASON_CLASS, Term};
-use onsale_domain::price::ShortString;
+use onsale_core::ids::SaleId;
+use onsale_core::price::{SEASON_CLASS, ShortString};
+use onsale_domain::promotions::memberships::{Day, Period, Plan, Term};
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
@@ -52,7 +52,7 @@ pub struct MembershipPlan {
     pub terms: MembershipTerms,
 }
 
-#[derive(Clone, Default, Deserialize, JsonSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct MemberQuery {
     /// A part of a name, an address, a phone number, a card number or an imported member number.
@@ -91,9 +91,10 @@ pub struct MemberCard {
 }
 
 /// Absent fields stay as they are.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ChangeMembership {
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub valid_from: Option<String>,
     pub valid_until: Option<String>,
     /// Ends the membership without a refund, or resumes it.

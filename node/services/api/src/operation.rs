@@ -1,202 +1,152 @@
-//! The validated arguments that HTTP handlers pass to the use cases, and their results. Independent of HTTP.
+//! Declares an *operation* of the cluster API: a type with its method, path, access policy, request and response.
+//!
+//! The declarations are in [`crate::operations`]. The node's router, its permission checks, the OpenAPI document and
+//! the calls of `ctl` all follow from them.
 
-use std::fmt;
-use std::sync::Arc;
+mod docs;
+mod path;
+mod policy;
+mod reply;
+mod request;
 
-use bytes::Bytes;
-use onsale_auth::role::{Right, Role, Roles};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waiting_room::LaneRules;
-use onsale_domain::waiting_room::pace::AdmissionLimits;
+pub use self::docs::{Docs, SchemaFn};
+pub use self::path::{Id, PathParameter, TicketIndex};
+pub use self::policy::{PUBLIC, Policy, Recording, needs};
+pub use self::reply::{MessageIds, Reply, ReplyBody};
+pub use self::request::{Incoming, Outgoing, parse_json, parse_query};
 
 use crate::problem::Problem;
 
-/// The reason why this node did not carry out a request.
-#[derive(Debug)]
-pub enum Refusal {
-    Problem(Problem),
-    /// The request must go to the node at this HTTP address.
-    Elsewhere {
-        node: u64,
-        address: String,
-    },
+pub trait Operation: Sized + Send + 'static {
+    const METHOD: &'static str;
+    /// The path, with a `{name}` for each parameter.
+    const PATH: &'static str;
+
+    /// The JSON document of a successful response.
+    type Response;
+    /// What the use case returns: the `Response`, or a [`Reply`] if it chooses the status, headers or format.
+    type Output: Send + 'static;
+
+    fn read(request: &Incoming<'_>) -> Result<Self, Problem>;
+
+    fn reply(output: Self::Output, ids: MessageIds) -> Result<Reply, Problem>;
 }
 
-impl From<Problem> for Refusal {
-    fn from(problem: Problem) -> Self {
-        Refusal::Problem(problem)
-    }
+/// An operation that a client can send, because its query and body implement `Serialize`.
+pub trait ClientOperation: Operation {
+    fn write(&self) -> anyhow::Result<Outgoing>;
 }
 
-pub type Answer<T> = Result<T, Refusal>;
-
-/// The authenticated caller. Used for audit records and permission checks.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Operator {
-    /// The key's ID, never its secret.
-    pub key_id: String,
-    pub role: Roles,
-    /// The organiser to whose events the caller is restricted. `None` allows all events.
-    pub organiser: Option<Arc<str>>,
-    /// The partner and the channel of a box office.
-    pub sells_as: Option<(PartnerId, ChannelId)>,
+/// What the router and the OpenAPI document need to know about an operation.
+pub struct Description {
+    pub method: &'static str,
+    pub path: &'static str,
+    /// `None` if the operation needs no key.
+    pub policy: Option<Policy>,
+    pub summary: String,
+    pub docs: Docs,
 }
 
-impl Operator {
-    /// Returns whether the caller may read promo and referral codes. Only those who can create them may.
-    pub fn reads_codes(&self) -> bool {
-        self.role.may(Right::ManageEvents)
-    }
+/// Declares operations. Each becomes a struct with its path parameters, and a field for `query`, `body` and `file`.
+///
+/// ```text
+/// /// The summary in the OpenAPI document.
+/// RefundOrder: POST "/v1/events/{event_id}/orders/{order_id}/refund" {
+///     policy: needs(Refund),                         // or PUBLIC; all other lines are optional, in this order
+///     path: { event_id: u64, order_id: OrderId },
+///     query: RefundQuery,
+///     body: TakeBack,                                // JSON, which is required
+///     file: ["text/csv"],                            // a body that the use case parses, and its media types
+///     response: Applied,                             // JSON with status 200; without a response, the status is 204
+///     output: Reply,                                 // the use case builds the response itself
+///     docs: |docs| docs.file_response("text/csv"),   // what the lines above cannot say
+/// }
+/// ```
+macro_rules! operations {
+    ($(
+        $(#[doc = $summary:literal])+
+        $name:ident: $method:ident $path:literal {
+            policy: $policy:expr,
+            $(path: { $($parameter:ident: $kind:ty),+ $(,)? },)?
+            $(query: $query:ty,)?
+            $(body: $body:ty,)?
+            $(file: [$($media:expr),*],)?
+            $(response: $response:ty,)?
+            $(output: $output:ident,)?
+            $(docs: $docs:expr,)?
+        }
+    )+) => {
+        $(
+            $(#[doc = $summary])+
+            pub struct $name {
+                $($(pub $parameter: $kind,)+)?
+                $(pub query: $query,)?
+                $(pub body: $body,)?
+                $(pub file: operations!(@first [bytes::Bytes] $([$media])*),)?
+            }
 
-    /// Returns the caller's organiser, or the empty string for the platform's own staff.
-    pub fn tenant(&self) -> &str {
-        self.organiser.as_deref().unwrap_or_default()
-    }
+            impl $crate::operation::Operation for $name {
+                const METHOD: &'static str = stringify!($method);
+                const PATH: &'static str = $path;
 
-    /// Returns whether the caller may see this organiser's events.
-    pub fn can_access(&self, organiser: &str) -> bool {
-        self.organiser.as_deref().is_none_or(|own| own == organiser)
-    }
+                type Response = operations!(@first $([$response])? [()]);
+                type Output = operations!(@first $([$crate::operation::$output])? [Self::Response]);
+
+                fn read(_request: &$crate::operation::Incoming<'_>) -> Result<Self, $crate::problem::Problem> {
+                    Ok($name {
+                        $($($parameter: _request.parameter(stringify!($parameter))?,)+)?
+                        $(query: _request.query::<$query>()?,)?
+                        $(body: $crate::operation::parse_json::<$body>(_request.body)?,)?
+                        $(file: operations!(@first [_request.body.clone()] $([$media])*),)?
+                    })
+                }
+
+                fn reply(
+                    _output: Self::Output,
+                    _ids: $crate::operation::MessageIds,
+                ) -> Result<$crate::operation::Reply, $crate::problem::Problem> {
+                    operations!(@first
+                        $([Ok::<$crate::operation::$output, _>(_output)])?
+                        $([$crate::operation::Reply::json::<$response>(&_output, _ids)])?
+                        [Ok($crate::operation::Reply::empty())]
+                    )
+                }
+            }
+
+            // A higher-ranked bound is checked only where the implementation is used.
+            impl $crate::operation::ClientOperation for $name
+            where
+                $(for<'any> $query: serde::Serialize,)?
+                $(for<'any> $body: serde::Serialize,)?
+            {
+                #[inline]
+                fn write(&self) -> anyhow::Result<$crate::operation::Outgoing> {
+                    let request = $crate::operation::Outgoing::new(stringify!($method), $path);
+                    $($(let request = request.with_parameter(stringify!($parameter), &self.$parameter);)+)?
+                    $(let request = request.with_query::<$query>(&self.query)?;)?
+                    $(let request = request.with_json::<$body>(&self.body)?;)?
+                    $(let request = request.with_body(operations!(@first [self.file.clone()] $([$media])*));)?
+                    Ok(request)
+                }
+            }
+        )+
+
+        pub(crate) fn descriptions() -> Vec<$crate::operation::Description> {
+            vec![$($crate::operation::Description {
+                method: stringify!($method),
+                path: $path,
+                policy: $policy.into(),
+                summary: concat!($($summary),+).trim().into(),
+                docs: $crate::operation::Docs::default()
+                    $(.query::<$query>())?
+                    $(.body::<$body>())?
+                    $($(.file_body($media))*)?
+                    $(.response::<$response>())?
+                    $(.with($docs))?,
+            }),+]
+        }
+    };
+    (@first [$($first:tt)*] $($rest:tt)*) => { $($first)* };
 }
 
-/// The parameters of a new key.
-#[derive(Debug)]
-pub struct NewKeyParams {
-    pub partner_id: Option<u32>,
-    pub role: Role,
-    /// Empty if the key is valid for all organisers.
-    pub organiser: String,
-    /// The validity period, in Unix milliseconds. 0 means no limit.
-    pub from_ms: u64,
-    pub until_ms: u64,
-    pub holder: String,
-    pub person: Option<Person>,
-    /// Whether a box office handles other partners' orders. `None` leaves that to each event's policy.
-    pub all_orders: Option<bool>,
-}
-
-/// A user who signs in with a name and password instead of a key.
-pub struct Person {
-    pub name: String,
-    /// If `None`, a password is generated.
-    pub password: Option<String>,
-}
-
-impl fmt::Debug for Person {
-    /// Never shows the password.
-    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.debug_struct("Person").field("name", &self.name).finish_non_exhaustive()
-    }
-}
-
-/// An event to be created.
-#[derive(Clone, Debug)]
-pub struct NewEvent {
-    /// Requests with the same key create only one event.
-    pub key: IdempotencyKey,
-    pub name: String,
-    pub venue: String,
-    pub organiser: String,
-    /// Unix milliseconds, or 0 if the event has no date.
-    pub starts_at_ms: i64,
-    pub details: onsale_proto::log::v1::SaleDetails,
-    pub rules: SaleRules,
-    /// A seating plan in the JSON format of seats.pretix.eu.
-    pub plan: Bytes,
-    /// Whether to generate new IDs for seats with duplicate IDs, instead of rejecting the plan.
-    pub dedupe: bool,
-    /// The focal point for ranking the best seats: a name in the plan, or coordinates such as `120,30`.
-    pub stage: Option<String>,
-    /// Whether it admits only invited partners. `None` leaves that to the table of defaults.
-    pub invited_only: Option<bool>,
-    pub is_from_console: bool,
-}
-
-/// A partial update of an event's description. Fields that are `None` stay unchanged.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct EventChange {
-    pub name: Option<String>,
-    pub venue: Option<String>,
-    pub organiser: Option<String>,
-    /// Times stay text until the event's time zone is known. An empty start removes the date.
-    pub starts_at: Option<String>,
-    pub details: crate::performance::Details,
-    /// The name of the request field that set the refund deadline, and its value.
-    pub refund_until: Option<(&'static str, String)>,
-    /// Whether a new venue or address describes the same place.
-    pub is_correction: bool,
-    /// Whether a new season may be one that has other events, if the request says so.
-    pub joins_season: Option<bool>,
-    /// Whether a new organiser accepts the refunds of earlier orders.
-    pub takes_over_orders: bool,
-}
-
-/// The parameters of a new waiting room. The node generates the shuffle seed.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NewRoom {
-    pub lobby_at_ms: u64,
-    pub open_at_ms: u64,
-    /// Whether the shuffle waits for a public random value to mix into the seed.
-    pub waits_for_beacon: bool,
-    /// How long an admitted visitor's pass is valid.
-    pub pass_ttl_ms: u32,
-    pub pass_tickets: u16,
-    /// The tickets to which the passes of a fair room shrink when tickets are scarce.
-    pub scarce_pass_tickets: Option<u16>,
-    pub is_fair: bool,
-    /// The operator's limits on admission.
-    pub ceilings: AdmissionLimits,
-    pub lanes: Vec<LaneRules>,
-}
-
-/// Filters for a search of orders or holds. A result must match every filter that is set.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Search {
-    pub event: Option<u64>,
-    pub partner: Option<u32>,
-    pub buyer: Option<u128>,
-    pub state: Option<String>,
-    /// The range of creation times, in Unix milliseconds. `from_ms` is inclusive and `to_ms` is exclusive.
-    pub from_ms: Option<u64>,
-    pub to_ms: Option<u64>,
-    /// The `next_page` token of the previous response.
-    pub page: Option<String>,
-    pub page_size: usize,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct NewNode {
-    pub node_id: u64,
-    pub peer_address: String,
-    pub partner_address: String,
-    pub http_address: String,
-}
-
-/// The encoded state of one replica of a sale, for audits.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Dump {
-    pub applied_index: u64,
-    pub bytes: Bytes,
-}
-
-/// A seat map with its ETag.
-#[derive(Clone, Debug, PartialEq)]
-pub struct Layout {
-    pub etag: String,
-    pub map: onsale_proto::channel::v1::SeatMap,
-}
-
-/// A node's response to health checks.
-#[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Health {
-    pub node_id: u64,
-    /// Whether the node has recovered, has caught up and is not shutting down.
-    pub is_ready: bool,
-    /// Set if the cluster does not recognise this node's data directory. Explains the cause and the fix.
-    pub stranger: Option<String>,
-    /// Groups whose local replica diverged from the others and was stopped.
-    pub stopped_groups: Vec<u32>,
-    /// Groups whose local replica differs from another one but keeps running, because it is unknown which is correct.
-    pub disputed_groups: Vec<u32>,
-}
+pub(crate) use operations;

@@ -2,7 +2,7 @@
 //!
 //! Times are Unix milliseconds, and 0 means that a time is not set.
 
-use onsale_proto::log::v1::SaleDetails;
+use onsale_log::v1::SaleDetails;
 use serde::Serialize;
 
 use crate::problem::Problem;
@@ -108,7 +108,7 @@ fn check_times(start_ms: i64, details: &SaleDetails, zone: &Zone) -> Result<(), 
     let (opens_ms, closes_ms) = (details.sale_opens_at_ms, details.sale_closes_at_ms);
     // The sale ends at its closing time, or else at the event's end, or else after the default duration.
     let last_ms = [closes_ms, end_ms].into_iter().find(|at_ms| *at_ms != 0);
-    let duration_ms = details.default_duration_ms.unwrap_or(onsale_domain::schedule::DAY_MS) as i64;
+    let duration_ms = details.default_duration_ms.unwrap_or(onsale_domain::event::schedule::DAY_MS) as i64;
     let last_ms = last_ms.or((start_ms > 0 && !details.open_ended).then_some(start_ms + duration_ms));
     let detail = if end_ms.min(opens_ms).min(closes_ms) < 0 {
         "ends_at, sale_opens_at and sale_closes_at must be after 1970".into()

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::price::{List, Rule};
+use onsale_core::price::{List, Rule};
 use onsale_prices::{Event, PriceList};
 use onsale_proto::channel::v1::SeatMap;
 
@@ -50,7 +50,7 @@ impl Default for KeptCodes {
 }
 
 impl KeptCodes {
-    pub fn new(stored: Option<&onsale_domain::PriceList>, has_safe_defaults: bool) -> KeptCodes {
+    pub fn new(stored: Option<&onsale_core::orders::PriceList>, has_safe_defaults: bool) -> KeptCodes {
         if !has_safe_defaults {
             return KeptCodes::All;
         }
@@ -139,7 +139,7 @@ mod tests {
         let save = |source: String, kept: KeptCodes| {
             let mut parsed = read(&source).unwrap();
             kept.apply(&mut parsed);
-            onsale_domain::PriceList { list: parsed.list, source }
+            onsale_core::orders::PriceList { list: parsed.list, source }
         };
         let mut stored = save(file(""), KeptCodes::new(None, false));
         for (size, expected) in

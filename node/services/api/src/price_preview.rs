@@ -3,7 +3,7 @@
 //! `onsale ctl prices` and the HTTP API share this code, so it reads neither files nor the clock.
 
 use anyhow::{Context as _, bail};
-use onsale_domain::price::TICKETS_MAX;
+use onsale_core::price::TICKETS_MAX;
 use onsale_prices::{Event, Preview, PriceList, Quote, QuoteRequest, TicketRequest, Unmatched};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::Message;

@@ -1,9 +1,9 @@
 //! Converts the price of a hold or an order to its message in the partner API.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::price::Skip;
-use onsale_domain::promo_codes::{CodeState, EnteredCode};
-use onsale_domain::sale::PriceWithList;
+use onsale_core::ids::ChannelId;
+use onsale_core::price::Skip;
+use onsale_core::promo_codes::{CodeState, EnteredCode};
+use onsale_domain::event::PriceWithList;
 use onsale_proto::channel::v1::{Price, PricePart, SkipReason, TicketPrice, UnusedCode};
 
 /// Itemises a price. `channel` is the sales channel of the hold or order, which determines the fees.

@@ -5,8 +5,9 @@ pub mod normalize;
 mod person;
 pub mod receipt;
 
+use onsale_core::ids::{OrderId, PartnerId};
+
 pub use self::person::{OptIn, Person};
-use onsale_domain::ids::{OrderId, PartnerId};
 
 /// A searchable field. Encrypted data is found through *tags*, which are keyed hashes of these fields.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]

@@ -8,7 +8,7 @@ mod response;
 use std::collections::BTreeMap;
 use std::fmt;
 
-use onsale_domain::rejection::{Class, Rejection, Retry};
+use onsale_core::rejection::{Class, Rejection, Retry};
 use onsale_proto::channel::v1::FailureReason;
 use onsale_units::Message;
 use schemars::JsonSchema;

@@ -13,10 +13,10 @@ mod tests;
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use onsale_core::check_in::EntryRule;
+use onsale_core::product::ProductKind;
 use onsale_domain::Sale;
-use onsale_domain::check_in::EntryRule;
-use onsale_domain::plan::SectionStatus;
-use onsale_domain::product::ProductKind;
+use onsale_domain::event::sections::SectionStatus;
 use onsale_plan::slots::TimedProduct;
 use onsale_proto::channel::v1::{SeatMap, Section};
 use schemars::JsonSchema;
@@ -218,7 +218,7 @@ fn describe(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone, id:
         (vec![id], product.related)
     };
     // An add-on may go with every slot of a long calendar. Each product's first slot then stands for the others.
-    let related = if related.len() > onsale_domain::inventory::SLOTS_MAX {
+    let related = if related.len() > onsale_core::inventory::SLOTS_MAX {
         let firsts = timed.iter().map(|it| it.first);
         let all = sale.untimed_sections().chain(firsts);
         Vec::from_iter(all.filter(|it| related.binary_search(it).is_ok()))

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_proto::log::v1 as pb;
+use onsale_log::v1 as pb;
 use prost::Message as _;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

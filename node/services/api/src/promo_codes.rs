@@ -2,14 +2,13 @@
 
 mod file;
 
-pub use self::file::{CodeFile, code_in, read_file};
+use onsale_core::price::ID_MAX;
+use onsale_core::promo_codes::{Codes, TargetKind};
 pub use onsale_sheets::BYTES_MAX as FILE_BYTES_MAX;
-
-use onsale_domain::price::ID_MAX;
-use onsale_domain::promo_codes::{Codes, TargetKind};
 use onsale_units::text::{fold, is_forbidden};
 use sha2::{Digest as _, Sha256};
 
+pub use self::file::{CodeFile, code_in, read_file};
 use crate::problem::Problem;
 
 /// The number of codes that one request can add.

@@ -1,6 +1,6 @@
 //! The progress and the report of the last restore, recovery or forced takeover.
 
-use onsale_proto::log::v1 as pb;
+use onsale_log::v1 as pb;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -18,10 +18,12 @@ pub struct StartRehearsal {
     pub language: String,
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields, default)]
 pub struct RehearsalQuery {
     /// The language of the result. Defaults to English.
+    #[serde(skip_serializing_if = "String::is_empty")]
+    #[schemars(!skip_serializing_if)]
     pub language: String,
 }
 

@@ -2,8 +2,8 @@
 //!
 //! A `PassFault` is the reason why a waiting-room pass was refused. `PassFault::Unsaid` means that none was recorded.
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
+use onsale_core::ids::SeatRef;
+use onsale_core::rejection::{DetailValue, PassFault, Phase, Rejection, Retry};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::RejectionReason;
 use onsale_units::{Message, message};

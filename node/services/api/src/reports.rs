@@ -2,7 +2,7 @@
 
 use std::ops::Range;
 
-use onsale_domain::order::OrderState;
+use onsale_core::order::OrderState;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -44,7 +44,7 @@ pub const CSV: &str = "text/csv";
 pub const NDJSON: &str = "application/x-ndjson";
 
 /// The export format: xlsx for spreadsheets, or csv or ndjson for programs.
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Deserialize, JsonSchema)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum Format {
     Xlsx,

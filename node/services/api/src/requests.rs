@@ -31,15 +31,11 @@ use onsale_units::message;
 use schemars::Schema;
 use serde_json::Value;
 
-use crate::problem::Problem;
-use crate::timestamp;
-
 pub use self::after_sale::{
     CancelEvent, EndLease, Goodwill, OnePlace, Postpone, Receipt, ReportLease, SelectMessages, TakeBack, TakeLease,
     Through, VoidTickets, ticket_indexes,
 };
-pub use self::box_office::CounterTrip;
-pub use self::box_office::{CounterHold, CounterOrder, Holder, Rehearsal, Reserve, VoucherCode};
+pub use self::box_office::{CounterHold, CounterOrder, CounterTrip, Holder, Rehearsal, Reserve, VoucherCode};
 pub use self::catalogue::{CatalogueQuery, language, listing};
 pub use self::ceiling::Ceiling;
 pub(crate) use self::ceiling::stated;
@@ -51,9 +47,9 @@ pub use self::feature_flags::SetRelease;
 pub use self::ledger::{BookTransfer, Collected, DebtPaid, DebtQuery, Period, RefundPaid};
 pub use self::nodes::{Invite, Join, LockRollout, MoveEvent, Recover, Replace, SetAddresses, TakeOver, Transfer};
 pub use self::partners::{AddKey, AddPartner, RevokeKeyQuery};
-pub use self::payments::RefundCharge;
+pub use self::payments::{BindAccounts, RefundCharge};
 pub use self::prices::{DecidePrices, PricedCategory, ProposePrices};
-pub use self::privacy::{ChangePrivacy, ErasureQuery, SubjectQuery};
+pub use self::privacy::{ChangePrivacy, ChangeTerm, ErasureQuery, SubjectOrder, SubjectQuery};
 pub use self::promo_codes::{GenerateCodes, ImportCodes, RemoveCodes, code_target};
 pub use self::reinstate::{Acknowledged, LostOperation, Reapply, Reinstate, ReinstatedPrice, ReinstatedSeats};
 pub use self::reports::{FormatQuery, OrderQuery, ReportQuery};
@@ -65,6 +61,8 @@ pub use self::tickets::TicketCode;
 pub use self::waiting_room::{
     Beacon, EnableQueue, MoveQueue, QueueLane, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
+use crate::problem::Problem;
+use crate::timestamp;
 
 const TEXT_CHARS_MAX: usize = 200;
 

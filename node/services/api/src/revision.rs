@@ -153,7 +153,7 @@ pub fn set_capacities(map: &mut SeatMap, capacities: &[NewCapacity]) -> Result<(
         let Some(section) = section.filter(|it| it.rows.is_empty() && !it.retired) else {
             return Err(Problem::bad_request(onsale_units::message!("revision.standing", name)));
         };
-        if !(1..=onsale_domain::venue::SEATS_MAX).contains(capacity) {
+        if !(1..=onsale_core::venue::SEATS_MAX).contains(capacity) {
             return Err(Problem::bad_request(onsale_units::message!("revision.capacity")));
         }
         section.capacity = *capacity;

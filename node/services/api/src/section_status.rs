@@ -1,6 +1,6 @@
 //! The request and the responses for closing, reopening and cancelling sections.
 
-use onsale_domain::plan::SectionStatus;
+use onsale_domain::event::sections::SectionStatus;
 use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

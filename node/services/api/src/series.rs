@@ -2,6 +2,7 @@
 
 mod calendar;
 pub mod details;
+pub mod edits;
 mod repetition;
 
 use onsale_units::Message;

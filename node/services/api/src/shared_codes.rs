@@ -1,7 +1,7 @@
 //! Requests and responses for promo codes whose limits span several events.
 
-use onsale_domain::promo_codes::TargetKind;
-use onsale_domain::shared_codes::Terms;
+use onsale_core::promo_codes::TargetKind;
+use onsale_core::promo_codes::shared::Terms;
 use onsale_prices::Currency;
 use onsale_units::{Message, message};
 use schemars::JsonSchema;

@@ -5,7 +5,7 @@
 
 use std::sync::Arc;
 
-use onsale_domain::policy::Policy;
+use onsale_domain::event::policy::Policy;
 use toml_parser::Source;
 use toml_parser::parser::{Event, EventKind, parse_document};
 

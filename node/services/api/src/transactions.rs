@@ -3,11 +3,12 @@
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial, Status, Work};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::round::{Goal, Round};
+use onsale_domain::command::Work;
+use onsale_domain::packages::seasons::round::{Goal, Round};
+use onsale_domain::protocol::{DIRECTORY, Discrepancy, Finding, Pending, Serial, Status};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -73,7 +74,7 @@ pub struct AffectedOrder {
     pub order_id: String,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ResolverQuery {
     /// The ID of one event or organiser. Defaults to all.
@@ -159,7 +160,7 @@ impl DiscrepancyView {
 /// Says what has become of the actor's part, and what to do.
 fn describe_finding(actor: SaleId, sale: &Sale, found: &Discrepancy) -> String {
     match found.finding {
-        Finding::Kept { peer } if found.subject == onsale_domain::purchase::SUBJECT => format!(
+        Finding::Kept { peer } if found.subject == onsale_domain::orders::purchase::SUBJECT => format!(
             "disagrees with {}: a return or a chargeback that one of them knows is lost in the other. Take those \
              tickets back again, or have the provider send the dispute again. Nothing is refunded twice",
             name_actor(peer.0)

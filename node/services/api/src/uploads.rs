@@ -1,6 +1,6 @@
 //! Uploaded logos and pictures as JSON.
 
-use onsale_proto::log::v1::PutUpload;
+use onsale_log::v1::PutUpload;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -2,7 +2,7 @@
 //! code has a different key.
 
 use onsale_domain::Sale;
-use onsale_domain::after_sale::{TEXT_MAX, voucher_key};
+use onsale_domain::sale::after_sale::{TEXT_MAX, voucher_key};
 use onsale_units::text;
 
 /// Returns the possible keys of a typed code, the closest spelling first.

@@ -8,10 +8,9 @@ use std::collections::BTreeMap;
 use std::io::Write;
 
 use anyhow::Context as _;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use onsale_api::audit::line::Line;
+use onsale_api::audit::{Lines, SignedCheckpoint};
 
-use crate::line::Line;
 use crate::log::CLUSTER;
 
 pub(crate) const FIRST_LINE: &str = "onsale audit export 1";
@@ -20,32 +19,6 @@ pub(crate) const LOG_PREFIX: &str = "trail ";
 
 pub const CHECKPOINTS_PATH: &str = "/v1/audit/checkpoints";
 pub const LINES_PATH: &str = "/v1/audit/lines";
-
-/// A signed checkpoint that covers all audit logs.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "AuditCheckpoint")]
-pub struct SignedCheckpoint {
-    /// The text to save: a signed note in the c2sp.org/tlog-checkpoint format.
-    pub checkpoint: String,
-    /// The public key that verifies the checkpoint, as NAME+ID+KEY.
-    pub key: String,
-    /// The number of records in the cluster's audit log that the checkpoint covers.
-    pub size: u64,
-}
-
-/// A range of records in one audit log.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct Lines {
-    /// The name of the audit log. Defaults to the cluster's.
-    pub trail: Option<String>,
-    /// The group that stores the audit log, as given in its latest tree head.
-    pub group: u32,
-    /// Return the records after this record number.
-    pub after: u64,
-    /// The number of the last record to return.
-    pub through: Option<u64>,
-}
 
 /// Writes the export for a checkpoint. `get` requests a path and returns the response body.
 pub fn write(

@@ -9,7 +9,6 @@
 
 pub mod command;
 pub mod export;
-pub mod line;
 pub mod log;
 pub mod note;
 pub mod search;

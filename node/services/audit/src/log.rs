@@ -8,18 +8,17 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_api::audit::line::{Change, DONE, Leg, Line, Money, TreeHead, UNKNOWN};
 use onsale_api::ledger::{account_name, cause_name, currency_name};
 use onsale_api::text::id_text;
 use onsale_api::timestamp;
-use onsale_domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
 use onsale_domain::command::CommandKind;
-use onsale_domain::ledger::{Ledger, Posting};
+use onsale_domain::money::ledger::{Ledger, Posting};
+use onsale_domain::sale::audit_log::{AuditLog as SaleLog, DELETION, Record};
+use onsale_log::peer::v1::MapRejection;
+use onsale_log::v1::{AuditRecord, Byline};
 use onsale_proto::channel::v1::RejectionReason;
-use onsale_proto::cluster::v1::MapRejection;
-use onsale_proto::log::v1::{AuditRecord, Byline};
 use prost::Message as _;
-
-use crate::line::{Change, DONE, Leg, Line, Money, TreeHead, UNKNOWN};
 
 /// The name of the cluster's audit log.
 pub const CLUSTER: &str = "cluster";
@@ -31,7 +30,7 @@ pub struct AuditLog {
 }
 
 enum Records {
-    Cluster(onsale_cluster::map::RootAuditLog),
+    Cluster(onsale_map::RootAuditLog),
     Changes(u64, Arc<SaleLog>),
     Money(u64, Arc<SaleLog>),
 }
@@ -46,7 +45,7 @@ pub enum Summary {
 }
 
 impl AuditLog {
-    pub fn of_cluster(log: onsale_cluster::map::RootAuditLog) -> AuditLog {
+    pub fn of_cluster(log: onsale_map::RootAuditLog) -> AuditLog {
         AuditLog { name: CLUSTER.into(), records: Records::Cluster(log) }
     }
 
@@ -184,7 +183,7 @@ fn ledger_name(event_id: u64, log: &SaleLog, began_ms: u64) -> String {
 fn decode_caller(bytes: &[u8], event_id: u64) -> Byline {
     let mut caller = Byline::decode(bytes).unwrap_or_default();
     // An organiser's actor is not an event. Its records name the organiser instead.
-    if event_id != 0 && !onsale_domain::ids::SaleId(event_id).is_organiser() {
+    if event_id != 0 && !onsale_core::ids::SaleId(event_id).is_organiser() {
         caller.event_id = event_id;
     }
     caller

@@ -7,7 +7,7 @@ use std::str::FromStr;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
-use onsale_domain::waiting_room::merkle::Hash;
+use onsale_core::waiting_room::merkle::Hash;
 use sha2::{Digest as _, Sha256};
 
 /// The signature type identifier of Ed25519.

@@ -7,82 +7,20 @@
 
 use std::collections::{BTreeMap, BTreeSet, BinaryHeap};
 
+use onsale_api::audit::line::Line;
+use onsale_api::audit::{Kind, Page, Query};
 use onsale_api::former_routes::current_path;
 use onsale_api::timestamp;
 use onsale_auth::role::{Right, Roles};
 use onsale_auth::username;
-use onsale_proto::log::v1::Byline;
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
+use onsale_log::v1::Byline;
 
-use crate::line::Line;
 use crate::log::{AuditLog, Summary};
 
 const PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 /// How many further archived events a page with `max_scan` loads, besides those that were active at its start.
 const ARCHIVED_PER_PAGE: usize = 8;
-
-/// Search the audit log. A record must match every filter.
-#[derive(Clone, Debug, Default, Serialize, Deserialize, JsonSchema, clap::Args)]
-#[serde(deny_unknown_fields)]
-pub struct Query {
-    /// Only records at or after this time, such as 2026-09-01 or 2026-09-01T19:30+02:00.
-    #[arg(long)]
-    pub from: Option<String>,
-    /// Only records before this time.
-    #[arg(long)]
-    pub until: Option<String>,
-    /// Only changes made by this key ID or username.
-    #[arg(long)]
-    pub actor: Option<String>,
-    /// Only changes whose route contains this text, such as `/prices` or `DELETE`.
-    #[arg(long)]
-    pub route: Option<String>,
-    /// Only records of this event. A deleted event can still be found by its ID.
-    #[arg(long = "event", value_name = "EVENT")]
-    pub event_id: Option<u64>,
-    /// Only changes made by users, or only ledger postings.
-    #[arg(long, value_enum)]
-    pub kind: Option<Kind>,
-    /// Only the audit logs that this group stores. Group 0 stores the cluster's.
-    #[arg(skip)]
-    pub group: Option<u32>,
-    /// The `next_page` token of the previous page.
-    #[arg(long)]
-    pub page: Option<String>,
-    /// Records per page, from 1 to 1,000. The default is 100.
-    #[arg(long)]
-    pub page_size: Option<usize>,
-    /// Only changes to where money or email goes.
-    #[arg(long)]
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub destinations: bool,
-    /// Examine at most this many records and a few archived events in each group. A page may then be short or empty
-    /// although more follow.
-    #[arg(skip)]
-    pub max_scan: Option<usize>,
-}
-
-#[derive(Clone, Copy, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema, clap::ValueEnum)]
-#[serde(rename_all = "snake_case")]
-#[schemars(rename = "AuditKind")]
-pub enum Kind {
-    #[value(help = "Changes that people and programs made")]
-    Changes,
-    #[value(help = "Ledger postings")]
-    Money,
-}
-
-#[derive(Clone, Debug, Default, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[schemars(rename = "AuditPage")]
-pub struct Page {
-    /// The matching records, newest first.
-    pub records: Vec<Line>,
-    /// The token for the next page. Absent on the last page.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    pub next_page: Option<String>,
-}
 
 /// A record's sort key across all logs: its time, the log's name, and its number.
 type SortKey<'a> = (u64, &'a str, u64);

@@ -8,23 +8,24 @@ use std::time::Instant;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_api::audit::{Kind, Lines, Query, SignedCheckpoint};
 use onsale_auth::role::Role;
-use onsale_domain::audit_log::{AuditLog as SaleLog, DELETION, Record};
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
+use onsale_core::waiting_room::merkle::leaf_hash;
 use onsale_domain::command::CommandKind;
-use onsale_domain::ids::{OrderId, PartnerId};
-use onsale_domain::ledger::{Account, Cause, Leg, Posting};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::waiting_room::merkle::leaf_hash;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
+use onsale_domain::money::ledger::{Account, Cause, Leg, Posting};
+use onsale_domain::sale::audit_log::{AuditLog as SaleLog, DELETION, Record};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{AuditRecord, Byline, ExtendTrail, MapChange, Seal};
 use prost::Message as _;
 
-use crate::export::{self, Lines, SignedCheckpoint};
+use crate::export;
 use crate::log::AuditLog;
 use crate::note::Signer;
-use crate::search::{Kind, Query, Search};
+use crate::search::Search;
 use crate::trees::MerkleTrees;
 use crate::verify::{SavedCheckpoint, Verdict, VerifyError, verify};
 
@@ -55,7 +56,7 @@ fn record(at_ms: u64, actor: &str) -> Record {
 /// The audit history of a cluster with one event, whose ID is 7.
 #[derive(Clone, Default)]
 struct History {
-    cluster: onsale_cluster::map::RootAuditLog,
+    cluster: onsale_map::RootAuditLog,
     records: Vec<Record>,
     postings: Vec<Posting>,
     test_run: Option<u32>,
@@ -283,7 +284,7 @@ fn any_changed_byte_is_traced_to_its_record() {
     let (file, mut start) = (export(), 0);
     for line in file.split_inclusive('\n') {
         let record = line.split_once(' ').and_then(|(_, json)| serde_json::from_str(json).ok());
-        let record: Option<crate::line::Line> = record;
+        let record: Option<onsale_api::audit::line::Line> = record;
         for at in start..start + line.len() {
             let mut bytes = file.clone().into_bytes();
             bytes[at] ^= 1 << (at % 8);

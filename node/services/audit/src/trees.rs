@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use onsale_cluster::types::GroupId;
-use onsale_domain::waiting_room::merkle::{Hash, Tree};
-use onsale_proto::log::v1::Seal;
+use onsale_core::waiting_room::merkle::{Hash, Tree};
+use onsale_log::v1::Seal;
+use onsale_map::GroupId;
 
 use crate::log::AuditLog;
 
@@ -39,7 +39,7 @@ impl MerkleTrees {
         &mut self,
         group_id: GroupId,
         logs: &[AuditLog],
-        cluster: &onsale_cluster::map::RootAuditLog,
+        cluster: &onsale_map::RootAuditLog,
     ) -> Vec<Seal> {
         let mut signed_sizes: BTreeMap<&str, u64> = logs.iter().map(|it| (&*it.name, 0)).collect();
         self.cache.retain(|name, _| signed_sizes.contains_key(&**name));

@@ -14,16 +14,15 @@ use std::io::{BufRead, Read as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_api::audit::line::{DONE, Line};
 use onsale_api::timestamp;
-use onsale_domain::waiting_room::merkle::{Tree, leaf_hash};
-
-use crate::export::{FIRST_LINE, KEY_PREFIX, LOG_PREFIX};
-use crate::line::{DONE, Line};
-use crate::log::{CLUSTER, Name, read_name};
-use crate::note::{Checkpoint, Key};
+use onsale_core::waiting_room::merkle::{Tree, leaf_hash};
 
 pub use self::error::VerifyError;
 pub use self::verdict::Verdict;
+use crate::export::{FIRST_LINE, KEY_PREFIX, LOG_PREFIX};
+use crate::log::{CLUSTER, Name, read_name};
+use crate::note::{Checkpoint, Key};
 
 /// Far above the size of any record.
 const LINE_BYTES_MAX: u64 = 1 << 20;

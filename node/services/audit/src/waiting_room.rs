@@ -12,78 +12,12 @@ use std::fmt;
 
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
 use onsale_actors::sale::PublishedEvidence;
+use onsale_api::queue_evidence::{Content, Departure, Evidence, Visitor};
 use onsale_auth::pass::PassKey;
-use onsale_domain::ids::VisitorId;
-use onsale_domain::waiting_room::shuffle::{self, EvidenceEntry, Mismatch, Seed};
-use onsale_domain::waiting_room::{Reason, Removal};
-use schemars::JsonSchema;
-use serde::{Deserialize, Serialize};
-
-/// Signed evidence of a waiting room's queue order. Hashes, seeds and keys are in hexadecimal.
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-pub struct Evidence {
-    pub content: Content,
-    pub key_id: String,
-    /// The Ed25519 public key, as returned by `AdmissionService.ListPassKeys`.
-    pub public_key: String,
-    /// The signature over the JSON of `content`.
-    pub signature: String,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "EvidenceContent")]
-pub struct Content {
-    pub event_id: u64,
-    pub commitment: String,
-    /// The root hash of all visitors who joined before the lobby closed.
-    pub lobby_root: String,
-    pub lobby_len: u64,
-    /// The number of lobby visitors in each lane.
-    pub lane_lens: Vec<u32>,
-    /// The shuffle seed, revealed once the lobby has been shuffled.
-    pub seed: Option<String>,
-    pub beacon: Option<String>,
-    pub removals: Vec<Departure>,
-    /// All visitors in order of arrival. Empty until the lobby has been shuffled.
-    pub visitors: Vec<Visitor>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "EvidenceGone")]
-pub struct Departure {
-    pub number: u32,
-    pub at_ms: u64,
-    /// The operator's reason code for the removal, or `null` if the visitor left.
-    pub reason: Option<u32>,
-}
-
-#[derive(Clone, Debug, PartialEq, Eq, Serialize, Deserialize, JsonSchema)]
-#[serde(deny_unknown_fields)]
-#[schemars(rename = "EvidenceCame")]
-pub struct Visitor {
-    pub visitor: String,
-    pub lane: u8,
-    pub place: u32,
-    /// The party size. Absent if it is 1.
-    #[serde(default = "one", skip_serializing_if = "is_one")]
-    pub party: u8,
-    /// The number of tickets that were available when the party was skipped for being too large.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub passed_with: Option<u8>,
-    /// The number of visitors who were admitted before this one.
-    pub released_as: Option<u64>,
-}
-
-fn one() -> u8 {
-    1
-}
-
-fn is_one(party: &u8) -> bool {
-    *party == 1
-}
+use onsale_core::ids::VisitorId;
+use onsale_core::waiting_room::shuffle::{EvidenceEntry, Mismatch, Seed};
+use onsale_core::waiting_room::{Reason, Removal, shuffle};
+use serde::Serialize;
 
 /// A summary of a file that passed verification.
 #[derive(Clone, Debug, PartialEq, Eq, Serialize)]
@@ -141,84 +75,78 @@ impl fmt::Display for MismatchMessage<'_> {
     }
 }
 
-impl Evidence {
-    pub fn new(event_id: u64, published: &PublishedEvidence, key: &PassKey) -> Evidence {
-        let evidence = &published.evidence;
-        let content = Content {
-            event_id,
-            commitment: hex(&evidence.commitment),
-            lobby_root: hex(&evidence.lobby_root),
-            lobby_len: evidence.lobby_len,
-            lane_lens: evidence.lane_lens.clone(),
-            seed: evidence.seed.map(|seed| hex(&seed.0)),
-            beacon: evidence.beacon.map(|beacon| hex(&beacon)),
-            removals: evidence.removals.iter().map(encode_removal).collect(),
-            visitors: published.lines.iter().map(encode_visitor).collect(),
-        };
-        let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&content));
-        Evidence {
-            content,
-            key_id: key.key_id.clone(),
-            public_key: hex(&key.public),
-            signature: hex(&signature.to_bytes()),
-        }
-    }
+/// Returns the contents of the evidence file.
+pub fn sign(event_id: u64, published: &PublishedEvidence, key: &PassKey) -> Vec<u8> {
+    let evidence = &published.evidence;
+    let content = Content {
+        event_id,
+        commitment: hex(&evidence.commitment),
+        lobby_root: hex(&evidence.lobby_root),
+        lobby_len: evidence.lobby_len,
+        lane_lens: evidence.lane_lens.clone(),
+        seed: evidence.seed.map(|seed| hex(&seed.0)),
+        beacon: evidence.beacon.map(|beacon| hex(&beacon)),
+        removals: evidence.removals.iter().map(encode_removal).collect(),
+        visitors: published.lines.iter().map(encode_visitor).collect(),
+    };
+    let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&content));
+    to_json(&Evidence {
+        content,
+        key_id: key.key_id.clone(),
+        public_key: hex(&key.public),
+        signature: hex(&signature.to_bytes()),
+    })
+}
 
-    /// Returns the contents of the evidence file.
-    pub fn to_bytes(&self) -> Vec<u8> {
-        to_json(self)
+/// Verifies the signature and recomputes the queue order. If `key_id` is given, that key must be the signer.
+pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceError> {
+    let evidence: Evidence =
+        serde_json::from_slice(file).map_err(|error| EvidenceError::Unreadable(error.to_string()))?;
+    let json = file.strip_suffix(b"\n").unwrap_or(file);
+    if to_json(&evidence) != json {
+        return Err(EvidenceError::Rewritten);
     }
+    verify_signature(&evidence, key_id)?;
+    let content = evidence.content;
+    let entries = content.visitors.iter().map(decode_visitor);
+    let entries: Vec<EvidenceEntry> = entries.collect::<Result<_, _>>()?;
+    let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
+    let beacon = content.beacon.map(|text| unhex("beacon", &text));
+    let published = shuffle::Evidence {
+        commitment: unhex("commitment", &content.commitment)?,
+        lobby_root: unhex("lobby_root", &content.lobby_root)?,
+        lobby_len: content.lobby_len,
+        lane_lens: content.lane_lens,
+        seed: seed.transpose()?,
+        beacon: beacon.transpose()?,
+        removals: content.removals.iter().map(decode_removal).collect(),
+    };
+    shuffle::verify(&published, &entries).map_err(EvidenceError::Misfit)?;
+    Ok(Verdict {
+        event_id: content.event_id,
+        key_id: evidence.key_id,
+        visitors: entries.len(),
+        lobby: content.lobby_len,
+        released: entries.iter().filter(|it| it.released_as.is_some()).count(),
+        removed: content.removals.len(),
+        has_beacon: published.beacon.is_some(),
+    })
+}
 
-    /// Verifies the signature and recomputes the queue order. If `key_id` is given, that key must be the signer.
-    pub fn verify(file: &[u8], key_id: Option<&str>) -> Result<Verdict, EvidenceError> {
-        let evidence: Evidence =
-            serde_json::from_slice(file).map_err(|error| EvidenceError::Unreadable(error.to_string()))?;
-        let json = file.strip_suffix(b"\n").unwrap_or(file);
-        if evidence.to_bytes() != json {
-            return Err(EvidenceError::Rewritten);
-        }
-        evidence.verify_signature(key_id)?;
-        let content = evidence.content;
-        let entries = content.visitors.iter().map(decode_visitor);
-        let entries: Vec<EvidenceEntry> = entries.collect::<Result<_, _>>()?;
-        let seed = content.seed.map(|text| unhex("seed", &text).map(Seed));
-        let beacon = content.beacon.map(|text| unhex("beacon", &text));
-        let published = shuffle::Evidence {
-            commitment: unhex("commitment", &content.commitment)?,
-            lobby_root: unhex("lobby_root", &content.lobby_root)?,
-            lobby_len: content.lobby_len,
-            lane_lens: content.lane_lens,
-            seed: seed.transpose()?,
-            beacon: beacon.transpose()?,
-            removals: content.removals.iter().map(decode_removal).collect(),
-        };
-        shuffle::verify(&published, &entries).map_err(EvidenceError::Misfit)?;
-        Ok(Verdict {
-            event_id: content.event_id,
-            key_id: evidence.key_id,
-            visitors: entries.len(),
-            lobby: content.lobby_len,
-            released: entries.iter().filter(|it| it.released_as.is_some()).count(),
-            removed: content.removals.len(),
-            has_beacon: published.beacon.is_some(),
-        })
+fn verify_signature(evidence: &Evidence, expected: Option<&str>) -> Result<(), EvidenceError> {
+    let public: [u8; 32] = unhex("public_key", &evidence.public_key)?;
+    let signature = Signature::from_bytes(&unhex("signature", &evidence.signature)?);
+    let found = onsale_auth::pass::key_id_of(&public);
+    if let Some(expected) = expected.filter(|expected| *expected != found) {
+        return Err(EvidenceError::OtherKey { found, expected: expected.to_owned() });
     }
-
-    fn verify_signature(&self, expected: Option<&str>) -> Result<(), EvidenceError> {
-        let public: [u8; 32] = unhex("public_key", &self.public_key)?;
-        let signature = Signature::from_bytes(&unhex("signature", &self.signature)?);
-        let found = onsale_auth::pass::key_id_of(&public);
-        if let Some(expected) = expected.filter(|expected| *expected != found) {
-            return Err(EvidenceError::OtherKey { found, expected: expected.to_owned() });
-        }
-        let is_signed = VerifyingKey::from_bytes(&public)
-            .is_ok_and(|key| key.verify_strict(&to_json(&self.content), &signature).is_ok());
-        if !is_signed || found != self.key_id {
-            let key_id = self.key_id.clone();
-            return Err(EvidenceError::Signature { key_id });
-        }
-        Ok(())
+    let is_signed = VerifyingKey::from_bytes(&public)
+        .is_ok_and(|key| key.verify_strict(&to_json(&evidence.content), &signature).is_ok());
+    if !is_signed || found != evidence.key_id {
+        let key_id = evidence.key_id.clone();
+        return Err(EvidenceError::Signature { key_id });
     }
+    Ok(())
 }
 
 fn encode_removal(removal: &Removal) -> Departure {
@@ -288,9 +216,9 @@ pub fn unhex<const N: usize>(field: &'static str, text: &str) -> Result<[u8; N],
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::ids::{ChannelId, PartnerId};
-    use onsale_domain::waiting_room::pace::AdmissionLimits;
-    use onsale_domain::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
+    use onsale_core::ids::{ChannelId, PartnerId};
+    use onsale_core::waiting_room::pace::AdmissionLimits;
+    use onsale_core::waiting_room::{Arrival, LaneRules, Plan, WaitingRoom};
 
     use super::*;
 
@@ -323,26 +251,26 @@ mod tests {
         room.set_beacon([9; 32]).unwrap();
         room.admit_up_to(5, 2, 1_001, |_| {});
         let published = PublishedEvidence { evidence: room.evidence(), lines: room.evidence_entries() };
-        Evidence::new(4_711, &published, &PassKey::new([1; 32], 0)).to_bytes()
+        sign(4_711, &published, &PassKey::new([1; 32], 0))
     }
 
     #[test]
     fn evidence_verifies_only_if_unchanged() {
         let good = file();
-        let verdict = Evidence::verify(&good, None).unwrap();
+        let verdict = verify(&good, None).unwrap();
         assert_eq!((verdict.visitors, verdict.lobby), (20, 20));
         assert_eq!((verdict.released, verdict.removed), (5, 1));
         let key_id = verdict.key_id.as_str();
-        assert!(Evidence::verify(&good, Some(key_id)).is_ok());
-        assert!(Evidence::verify(&good, Some("0000000000000000")).is_err());
+        assert!(verify(&good, Some(key_id)).is_ok());
+        assert!(verify(&good, Some("0000000000000000")).is_err());
         for at in 0..good.len() {
             for bit in [0, 1, 4] {
                 let mut changed = good.clone();
                 changed[at] ^= 1 << bit;
-                let result = Evidence::verify(&changed, None);
+                let result = verify(&changed, None);
                 assert!(result.is_err(), "byte {at}: {result:?}");
             }
-            assert!(Evidence::verify(&good[..at], None).is_err());
+            assert!(verify(&good[..at], None).is_err());
         }
     }
 
@@ -356,7 +284,7 @@ mod tests {
             change(&mut evidence.content);
             let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&evidence.content));
             evidence.signature = hex(&signature.to_bytes());
-            Evidence::verify(&evidence.to_bytes(), None)
+            verify(&to_json(&evidence), None)
         };
         assert!(verify_forged(&|_| {}).is_ok());
         let results = [

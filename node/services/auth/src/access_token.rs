@@ -6,7 +6,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ed25519_dalek::{Signer as _, SigningKey};
-use onsale_cluster::map::TokenId;
+use onsale_map::TokenId;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
@@ -225,7 +225,7 @@ mod tests {
 
     #[test]
     fn waiting_room_pass_is_not_an_access_token() {
-        use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+        use onsale_core::ids::{ChannelId, PartnerId, SaleId, VisitorId};
 
         use crate::pass;
         let claims = pass::Claims {

@@ -10,7 +10,7 @@ use std::ops::Range;
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_cluster::map::TokenId;
+use onsale_map::TokenId;
 use subtle::ConstantTimeEq as _;
 use tokio::sync::watch;
 
@@ -37,7 +37,7 @@ pub trait Keys: Send + Sync + 'static {
     }
 
     /// Returns whether a partner is an agent that an organiser has created.
-    fn is_agent(&self, _partner: onsale_domain::ids::PartnerId) -> bool {
+    fn is_agent(&self, _partner: onsale_core::ids::PartnerId) -> bool {
         false
     }
 
@@ -318,7 +318,7 @@ mod tests {
     use std::collections::BTreeMap;
     use std::sync::Mutex;
 
-    use onsale_domain::ids::{ChannelId, PartnerId};
+    use onsale_core::ids::{ChannelId, PartnerId};
 
     use super::*;
     use crate::identity::PartnerRecord;

@@ -1,7 +1,7 @@
 //! Deliberate bugs in the gateway and the partner API, which prove that the simulation would detect them. As with
 //! `onsale_cluster::bugs`, they are compiled only with the `bugs` feature. The string is the name by which tests select a bug.
 
-onsale_cluster::deliberate_bugs! {
+onsale_bugs::deliberate_bugs! {
     /// A retry gets a new idempotency key.
     SentAgainUnderNewKey => "the gateway sends again under a new key",
     /// Calls that were sent on a stream that then broke are reported as unsent.

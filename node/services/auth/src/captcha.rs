@@ -8,16 +8,15 @@ use std::fmt;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::{Duration, Instant};
 
-use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
+use onsale_core::ids::{PartnerId, SaleId, VisitorId};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
+pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
+pub use self::siteverify::Finding;
 use crate::breaker::{Breaker, Breakers, Kind};
 use crate::risk::GenerationalCache;
 use crate::trust::Trust;
-
-pub use self::config::{CaptchaConfig, ChallengeScope, OutagePolicy, Service};
-pub use self::siteverify::Finding;
 
 /// The size limit of a token in a join request.
 pub const TOKEN_BYTES_MAX: usize = 16 << 10;

@@ -1,7 +1,7 @@
 //! The challenge that a suspected bot must solve to join a waiting room: a trait, and proof of work as its default
 //! implementation. CAPTCHAs need a network call, and are in `captcha`.
 
-use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_core::ids::{SaleId, VisitorId};
 use sha2::{Digest as _, Sha256};
 
 use crate::bugs::{Bug, planted};

@@ -3,8 +3,8 @@
 //!
 //! A `PassFault` is the reason why a token was refused.
 
-use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
-use onsale_domain::rejection::PassFault;
+use onsale_core::ids::{PartnerId, SaleId, VisitorId};
+use onsale_core::rejection::PassFault;
 use serde::Deserialize;
 
 use crate::pass::{PassKeys, Purpose};

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use onsale_domain::ids::{ChannelId, PartnerId};
+use onsale_core::ids::{ChannelId, PartnerId};
 use onsale_units::Message;
 use sha2::{Digest as _, Sha256};
 

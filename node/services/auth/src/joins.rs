@@ -1,7 +1,7 @@
 //! Rate-limits waiting-room joins by visitor, IP address, event and node, before they reach the log. A visitor who has
 //! already joined keeps their position if a repeated join is refused.
 
-use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
+use onsale_core::ids::{PartnerId, SaleId, VisitorId};
 
 use crate::limit::{OverLimit, RateLimit};
 

@@ -110,7 +110,7 @@ fn wait(not_until: &NotUntil<Duration>, clock: &TokioClock) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::ids::PartnerId;
+    use onsale_core::ids::PartnerId;
 
     use super::*;
 

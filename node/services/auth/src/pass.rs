@@ -9,8 +9,8 @@ mod signatures;
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 use ed25519_dalek::{Signature, SigningKey, VerifyingKey};
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId, VisitorId};
-use onsale_domain::rejection::PassFault;
+use onsale_core::ids::{ChannelId, PartnerId, SaleId, VisitorId};
+use onsale_core::rejection::PassFault;
 use serde::{Deserialize, Serialize};
 
 /// Longer tokens are rejected without being parsed.

@@ -5,7 +5,7 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use onsale_cluster::map::ApiKey;
+use onsale_map::ApiKey;
 use ring::hmac;
 use subtle::ConstantTimeEq as _;
 
@@ -43,7 +43,7 @@ pub fn verify<'a>(
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1::Access;
+    use onsale_log::v1::Access;
 
     use super::*;
 

@@ -8,14 +8,13 @@ mod abandonment;
 mod generations;
 mod join_rate;
 
-use onsale_domain::ids::{BuyerId, PartnerId, SaleId, VisitorId};
+use onsale_core::ids::{BuyerId, PartnerId, SaleId, VisitorId};
 use tokio::time::Instant;
 
 use self::abandonment::Abandonment;
+pub use self::generations::GenerationalCache;
 use self::join_rate::JoinRate;
 use crate::bugs::{Bug, planted};
-
-pub use self::generations::GenerationalCache;
 
 /// A request to join a waiting room.
 #[derive(Clone, Copy, Debug)]

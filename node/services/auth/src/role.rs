@@ -5,7 +5,7 @@ mod set;
 
 use std::fmt;
 
-use onsale_proto::log::v1 as pb;
+use onsale_log::v1 as pb;
 
 pub use self::set::Roles;
 

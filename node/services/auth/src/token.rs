@@ -1,9 +1,9 @@
 //! Verifies the JWTs that a partner signs for its visitors with a key that the operator trusts. It accepts what common
 //! libraries produce, and checks the event and visitor. Callers decide what a token permits.
 
-use onsale_domain::ids::{SaleId, VisitorId};
-use onsale_domain::rejection::PassFault;
-use onsale_domain::waiting_room::Token;
+use onsale_core::ids::{SaleId, VisitorId};
+use onsale_core::rejection::PassFault;
+use onsale_core::waiting_room::Token;
 use serde::Deserialize;
 use serde::de::{DeserializeOwned, IgnoredAny};
 

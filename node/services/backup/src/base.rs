@@ -11,7 +11,7 @@ use bytes::Bytes;
 use futures::{FutureExt as _, TryStreamExt as _, future, stream};
 use onsale_cluster::machine::{ByteStream, read_to_end};
 use onsale_cluster::restore::stream_snapshot;
-use onsale_cluster::types::GroupId;
+use onsale_map::GroupId;
 
 use crate::Store;
 use crate::layout::{BaseSnapshot, Damage, Object};

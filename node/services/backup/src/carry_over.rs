@@ -16,21 +16,21 @@ use onsale_api::gap::{Line, Recorded};
 use onsale_api::requests::Acknowledged;
 use onsale_auth::pass;
 use onsale_auth::secret::random;
-use onsale_cluster::map::{self, Map, PassKey, RewindReport, UndoneChanges};
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::after_sale::EventStatus;
+use onsale_core::features::Feature;
+use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::order::OrderState;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Phase;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::order::OrderState;
-use onsale_domain::organiser::Organiser;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::plan::SectionStatus;
-use onsale_domain::rejection::Phase;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
-use onsale_domain::{Feature, Sale};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_domain::event::sections::SectionStatus;
+use onsale_domain::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
+use onsale_domain::sale::after_sale::EventStatus;
+use onsale_domain::sale::organiser::Organiser;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, Map, PassKey, ROOT_GROUP, RewindReport, UndoneChanges};
 
 use crate::cut::{RestoreState, unpack};
 use crate::{gap, later_orders, now_ms, organisers, rewind};
@@ -95,7 +95,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             retired: _,
             moved: _,
         } = state;
-        let level = onsale_cluster::level::from_proto(log_level.as_ref())?;
+        let level = onsale_map::level::from_proto(log_level.as_ref())?;
         // The source group of an unfinished move still has the sale, and takes it back.
         arrivals.clear();
         // The new directory has never held erased data.
@@ -261,7 +261,7 @@ pub(crate) fn newest_sales(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BT
 }
 
 /// Replaces the state in a sale's snapshot.
-fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_cluster::level::Level) {
+fn store_state(stored: &mut log::SaleSnapshot, state: &SaleState, level: onsale_map::level::Level) {
     let encoded = crate::scratch::share_unchanged(snapshot::write(state, level), stored);
     let log::SaleSnapshot {
         contents,
@@ -307,7 +307,7 @@ impl CarriedOver {
         for (id, before) in keys {
             self.manual_steps.extend(match map.keys.get(&id) {
                 None => Some(format!("revoke key {id} again")),
-                Some(key) if onsale_cluster::map::differs_only_by_attempts(&key.to_proto(), &before.to_proto()) => None,
+                Some(key) if onsale_map::differs_only_by_attempts(&key.to_proto(), &before.to_proto()) => None,
                 Some(key) if !key.hash.is_empty() => Some(format!("check when key {id} ends")),
                 Some(_) => Some(format!("check the roles of {id}, and reset that user's password")),
             });
@@ -491,7 +491,7 @@ fn reconcile(
     // An event that is in the map but in no group becomes unfinished (`Reserved`), and loses its group assignment.
     for (event, entry) in &mut cut.map.sales {
         if !homes.contains_key(event) {
-            entry.state = map::SaleState::Reserved;
+            entry.state = onsale_map::SaleState::Reserved;
             cut.map.assignments.remove(event);
             notes.push(format!("event {event} was being created or deleted. Repeat that command"));
         }
@@ -518,9 +518,9 @@ fn reconcile(
     }
     for (event, entry) in &mut cut.map.sales {
         // Only an event whose creation was finished can have gone on sale.
-        if entry.state == map::SaleState::Reserved && opened.contains(event) {
-            entry.state = map::SaleState::Opened;
-        } else if entry.state == map::SaleState::Reserved && homes.contains_key(event) {
+        if entry.state == onsale_map::SaleState::Reserved && opened.contains(event) {
+            entry.state = onsale_map::SaleState::Opened;
+        } else if entry.state == onsale_map::SaleState::Reserved && homes.contains_key(event) {
             notes.push(format!("event {event} was being created. Repeat that request with the same idempotency key"));
         }
     }

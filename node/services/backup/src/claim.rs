@@ -11,7 +11,7 @@ use std::collections::BTreeSet;
 
 use anyhow::ensure;
 use bytes::Bytes;
-use onsale_cluster::types::{NodeId, Term};
+use onsale_map::{NodeId, Term};
 
 use crate::Store;
 use crate::layout::{CLUSTER, NODES, group_of};

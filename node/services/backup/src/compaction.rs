@@ -7,8 +7,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use onsale_cluster::types::GroupId;
-use onsale_proto::log::v1::{BackupChunk, BackupDigest, BackupEntry};
+use onsale_log::v1::{BackupChunk, BackupDigest, BackupEntry};
+use onsale_map::GroupId;
 
 use crate::layout::{self, Chunk, Object};
 use crate::read_ahead::read_chunk;

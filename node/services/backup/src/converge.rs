@@ -17,11 +17,10 @@ mod resolver;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_cluster::map::{Assignment, SaleState};
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::{Assignment, GroupId, SaleState};
 
 use self::events::{Events, Groups};
 use self::legacy::exchanges::Exchanges;
@@ -115,8 +114,7 @@ pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result
 /// Returns a note if some group's log has the end of an upgrade that the root group's log lacks.
 pub(crate) fn describe_lost_upgrade(restore: &RestoreState) -> Option<String> {
     let is_ahead = restore.later_groups.values().any(|group| {
-        onsale_cluster::level::from_proto(group.log_level.as_ref())
-            .is_ok_and(|level| level > restore.later_map.log_level())
+        onsale_map::level::from_proto(group.log_level.as_ref()).is_ok_and(|level| level > restore.later_map.log_level())
     });
     let note = "the backup has only a part of the last upgrade. When all nodes are up, \
         run `onsale ctl upgrade finish` again";

@@ -15,14 +15,13 @@ use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::snapshot;
 use onsale_cluster::machine::Committed;
-use onsale_cluster::map::{Map, RootAuditLog, SaleState};
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_core::ids::HoldId;
+use onsale_core::price::PurchaseOptions;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, CommandKind, Service};
-use onsale_domain::ids::HoldId;
-use onsale_domain::price::PurchaseOptions;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_map::{GroupId, Map, ROOT_GROUP, RootAuditLog, SaleState};
 use prost::Message as _;
 
 use crate::entries::stamp_ms;
@@ -313,9 +312,8 @@ impl LogFacts {
                         // Revoke a replaced key, so that the restore does not bring back its old password or roles.
                         Some(Change::ReplaceKey(replace)) => {
                             let before = replace.before.unwrap_or_default();
-                            let after = replace
-                                .after
-                                .filter(|after| !onsale_cluster::map::differs_only_by_attempts(&before, after));
+                            let after =
+                                replace.after.filter(|after| !onsale_map::differs_only_by_attempts(&before, after));
                             self.revoked.extend(after.map(|key| key.key_id));
                         }
                         Some(Change::PutRelease(put)) => self.flags.push(put),

@@ -14,8 +14,8 @@ use bytes::Bytes;
 use onsale_actors::SaleMachines;
 use onsale_auth::secret::random;
 use onsale_cluster::Cluster;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1::BackupDrill;
+use onsale_core::ids::SaleId;
+use onsale_log::v1::BackupDrill;
 use prometheus::Registry;
 
 use crate::encrypted::EncryptedSamples;

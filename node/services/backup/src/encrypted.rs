@@ -3,10 +3,9 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_cluster::map::Map;
-use onsale_cluster::types::GroupId;
-use onsale_domain::vault::Envelope;
-use onsale_proto::log::v1::GroupSnapshot;
+use onsale_domain::orders::vault::Envelope;
+use onsale_log::v1::GroupSnapshot;
+use onsale_map::{GroupId, Map};
 
 use crate::cut::unpack;
 

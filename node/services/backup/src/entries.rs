@@ -5,9 +5,9 @@ use std::ops::Range;
 
 use anyhow::{bail, ensure};
 use onsale_cluster::machine::Committed;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::BackupEntry;
+use onsale_log::v1 as log;
+use onsale_log::v1::BackupEntry;
+use onsale_map::{GroupId, ROOT_GROUP};
 use prost::Message as _;
 
 use crate::Store;

@@ -13,8 +13,8 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, bail, ensure};
 use async_trait::async_trait;
-use onsale_cluster::types::NodeId;
-use onsale_cluster::witness::{DataDirs, Succession, Witness};
+use onsale_cluster::witness::{Succession, Witness};
+use onsale_map::{DataDirs, NodeId};
 use serde::{Deserialize, Serialize};
 use tokio::sync::{Semaphore, oneshot};
 

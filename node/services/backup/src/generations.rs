@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use onsale_cluster::Cluster;
-use onsale_cluster::types::{NodeId, Term};
+use onsale_map::{NodeId, Term};
 
 use crate::claim::{self, Claim};
 use crate::layout::{self, HEADS, REPAIRS, UPLOADS};
@@ -137,7 +137,7 @@ fn has_begun(store: &Store) -> anyhow::Result<bool> {
     }
     let backup = Backup::of(store.clone())?;
     let has_start = |group| backup.history(group).is_ok_and(|it| !it.starts().is_empty());
-    if !has_start(onsale_cluster::types::ROOT_GROUP) {
+    if !has_start(onsale_map::ROOT_GROUP) {
         return Ok(!store.list(HEADS)?.is_empty());
     }
     let map = backup.last_map().with_context(|| format!("cannot read {store}"))?;

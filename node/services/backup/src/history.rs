@@ -6,8 +6,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_cluster::types::GroupId;
-use onsale_proto::log::v1::BackupMark;
+use onsale_log::v1::BackupMark;
+use onsale_map::GroupId;
 
 use crate::layout::{BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::store::ObjectInfo;

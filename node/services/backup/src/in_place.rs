@@ -10,8 +10,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, ensure};
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{NodeEntry, NodeState};
-use onsale_cluster::types::NodeId;
+use onsale_map::{NodeEntry, NodeId, NodeState};
 
 use crate::restore::{Options, Outcome, restore_into};
 pub use crate::target::{DATA_FILES, MIGRATION_COPY, MIGRATION_RECORD};

@@ -6,8 +6,8 @@
 use std::collections::BTreeMap;
 use std::time::Instant;
 
-use onsale_cluster::types::GroupId;
-use onsale_proto::log::v1::BackupMark;
+use onsale_log::v1::BackupMark;
+use onsale_map::GroupId;
 
 /// An index that the store has to reach, and the store's marks when that goal was set.
 struct Goal {

@@ -8,13 +8,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_actors::codec::snapshot;
-use onsale_cluster::types::GroupId;
-use onsale_domain::after_sale::{AfterSaleHeader, AfterSaleState, Deal};
-use onsale_domain::season::PURCHASE_ROUND;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::VaultState;
-use onsale_domain::{Feature, Sale};
-use onsale_proto::log::v1 as log;
+use onsale_core::features::Feature;
+use onsale_core::orders::Deal;
+use onsale_domain::Sale;
+use onsale_domain::orders::season_part::PURCHASE_ROUND;
+use onsale_domain::orders::vault::VaultState;
+use onsale_domain::sale::after_sale::{AfterSaleHeader, AfterSaleState};
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
+use onsale_map::GroupId;
 
 use crate::cut::{RestoreState, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
@@ -24,10 +26,10 @@ use crate::rewind;
 pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
     let level = restore.later_map.log_level();
     for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
-        if onsale_cluster::level::from_proto(group.log_level.as_ref())? >= level {
+        if onsale_map::level::from_proto(group.log_level.as_ref())? >= level {
             continue;
         }
-        group.log_level = onsale_cluster::level::to_proto(level);
+        group.log_level = onsale_map::level::to_proto(level);
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
@@ -55,7 +57,7 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
-            let level = onsale_cluster::level::from_proto(state.log_level.as_ref())?;
+            let level = onsale_map::level::from_proto(state.log_level.as_ref())?;
             // Skip an event whose group is at too low a log level for it, or is not in the restored map.
             if level < last.level || !restore.map.groups.contains_key(&group) {
                 continue;
@@ -78,7 +80,7 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
 /// otherwise be valid instead of the real ones.
 pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     for group in restore.groups.values_mut() {
-        let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
+        let level = onsale_map::level::from_proto(group.log_level.as_ref())?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
             let modes = [&restore.map, &restore.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
@@ -129,7 +131,7 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
     state.after_sale = last.after_sale.map(|after_sale| {
         let mut header = after_sale.header;
         for position in &mut header.positions {
-            *position = onsale_domain::after_sale::OutboxCursor {
+            *position = onsale_domain::orders::outbox::OutboxCursor {
                 destination: std::mem::take(&mut position.destination),
                 ..Default::default()
             };

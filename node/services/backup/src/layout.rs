@@ -27,7 +27,7 @@
 use std::fmt;
 
 use bytes::Bytes;
-use onsale_cluster::types::GroupId;
+use onsale_map::GroupId;
 use prost::Message;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 

@@ -91,7 +91,7 @@ pub fn now_ms() -> u64 {
 
 /// Formats Unix milliseconds for display.
 fn format_time(unix_ms: u64) -> String {
-    onsale_api::timestamp::format(unix_ms.min(onsale_domain::sale::TIME_MAX_MS) as i64)
+    onsale_api::timestamp::format(unix_ms.min(onsale_core::bounds::TIME_MAX_MS) as i64)
 }
 
 /// Prints a command's result, ignoring a closed pipe.

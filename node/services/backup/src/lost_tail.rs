@@ -12,10 +12,9 @@ use std::path::{Path, PathBuf};
 
 use anyhow::Context as _;
 use onsale_api::gap::{Line, Recorded};
-use onsale_cluster::map::Map;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1::{RecoveryNote, SaleSnapshot, SurvivingLog};
+use onsale_core::ids::SaleId;
+use onsale_log::v1::{RecoveryNote, SaleSnapshot, SurvivingLog};
+use onsale_map::{GroupId, Map, ROOT_GROUP};
 
 pub use self::event::{LostChanges, Repair};
 pub use self::map::MapRepair;

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use onsale_actors::codec::snapshot;
-use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::{GroupId, SaleEntry, SaleState};
 
 use crate::cut::{RestoreState, unpack};
 
@@ -36,7 +35,7 @@ pub(crate) fn add_later(restore: &mut RestoreState) -> anyhow::Result<()> {
         let mut empty = Sale::named_organiser(name_of(&last)?, last.export().hash_seed)?;
         empty.raise_level(level);
         let state = restore.groups.entry(*group).or_default();
-        state.log_level = onsale_cluster::level::to_proto(level);
+        state.log_level = onsale_map::level::to_proto(level);
         state.sales.push(log::SaleSnapshot { sale_id: stored.sale_id, ..snapshot::write(&empty.export(), level) });
     }
     Ok(())

@@ -15,8 +15,8 @@ use onsale_actors::{SaleMachines, Sales};
 use onsale_cluster::group::{BarrierFailure, Group, Leadership, ProposeReply};
 use onsale_cluster::machine::{Committed, Machine, Machines as _};
 use onsale_cluster::restore::StandaloneRoot;
-use onsale_cluster::types::{GroupId, ROOT_GROUP, Term};
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::{GroupId, ROOT_GROUP, Term};
 use prometheus::Registry;
 use prost::Message as _;
 

@@ -13,16 +13,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::snapshot;
-use onsale_cluster::map::RootAuditLog;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::orders::Stage;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Phase;
+use onsale_core::seating::SectionPlanes;
+use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Phase;
-use onsale_domain::season::PINNED_MS;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
-use onsale_domain::{Sale, SectionPlanes, Stage};
-use onsale_proto::log::v1 as log;
+use onsale_domain::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
+use onsale_map::{GroupId, ROOT_GROUP, RootAuditLog};
 use prost::Message as _;
 
 use crate::cut::{RestoreState, each_entry, horizon_ms, unpack};
@@ -113,7 +114,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
             ));
         }
         for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
-            let level = onsale_cluster::level::from_proto(group.log_level.as_ref())?;
+            let level = onsale_map::level::from_proto(group.log_level.as_ref())?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
                 let encoded = snapshot::write(&state, level);

@@ -5,7 +5,7 @@ use std::collections::BTreeSet;
 use anyhow::ensure;
 use bytes::Bytes;
 use onsale_auth::secret::random;
-use onsale_cluster::types::{NodeId, Term};
+use onsale_map::{NodeId, Term};
 use onsale_units::{Message, message};
 
 use crate::layout::{CLUSTER, PROBES};

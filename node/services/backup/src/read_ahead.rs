@@ -5,8 +5,8 @@ use std::io;
 use std::thread::{Builder, JoinHandle};
 
 use anyhow::anyhow;
-use onsale_cluster::types::GroupId;
-use onsale_proto::log::v1::BackupChunk;
+use onsale_log::v1::BackupChunk;
+use onsale_map::GroupId;
 
 use crate::Store;
 use crate::layout::{self, Chunk, Object};

@@ -10,11 +10,10 @@ use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_cluster::machine::Committed;
-use onsale_cluster::map::Map;
 use onsale_cluster::restore::StandaloneRoot;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{BackupHead, BackupMark, MapEntry};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{BackupHead, BackupMark, MapEntry};
+use onsale_map::{GroupId, Map, ROOT_GROUP};
 use prost::Message as _;
 
 use crate::entries::Item;

@@ -24,20 +24,20 @@ use base64::engine::general_purpose::STANDARD;
 use onsale_actors::codec::snapshot::chapters;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Reapply, id};
-use onsale_domain::ids::{HoldId, OrderId};
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_domain::Sale;
 use onsale_domain::protocol::{Status, Transaction};
-use onsale_domain::state::SaleState;
-use onsale_domain::{Sale, invariants};
-use onsale_proto::log::v1 as log;
+use onsale_domain::sale::invariants;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1 as log;
 use prost::Message as _;
 
 use self::record::Versions;
-
 pub(crate) use self::record::placeholder;
 pub(crate) use self::seats::rebuild_planes;
 
 /// Seats that wait for a lost order are blocked for this purpose, followed by the order's ID.
-pub const LOST_ORDER_PURPOSE: &str = onsale_domain::Purpose::LOST_ORDER;
+pub const LOST_ORDER_PURPOSE: &str = onsale_core::seating::Purpose::LOST_ORDER;
 
 /// The limit of a recording after decompression.
 const RECORDING_BYTES_MAX: u64 = 1 << 30;

@@ -10,9 +10,9 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, bail, ensure};
 use onsale_api::gap::Gap;
 use onsale_api::requests::Acknowledged;
-use onsale_cluster::map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState, add_recovery_notes};
 use onsale_cluster::restore::Contents;
-use onsale_proto::log::v1::{Recovery, RecoveryKind, RecoveryNote, RecoveryStep};
+use onsale_log::v1::{Recovery, RecoveryKind, RecoveryNote, RecoveryStep};
+use onsale_map::{ExpelledDir, Fencing, Map, NodeEntry, NodeState, add_recovery_notes};
 
 use crate::carry_over::{CarriedOver, prepare};
 use crate::cut::RestoreState;

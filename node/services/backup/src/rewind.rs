@@ -2,7 +2,7 @@
 //!
 //! A change is kept, brought back by `orders reinstate`, or undone and listed. Undoing one that may have taken something
 //! off sale pauses the event. No pattern here has `..`, so new state does not compile until it has a rule. The map's
-//! rules are in `cluster/src/map/rewind.rs`, and `docs/reference/restores.md` lists them all.
+//! rules are in `cluster/map/src/rewind.rs`, and `docs/reference/restores.md` lists them all.
 //!
 //! `base` is a value at the restore point, and `last` or `later` is that value at the end of the backup. If its
 //! condition is true, `undone.record_if_changed` reports an undone change to the operator, and `undone.list_and_pause`
@@ -13,20 +13,22 @@ pub mod extensions;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_cluster::map::{Map, RootAuditLog, UndoneChanges};
-use onsale_domain::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus, OCCUPIED};
-use onsale_domain::policy::Policy;
-use onsale_domain::price::List;
-use onsale_domain::rejection::Phase;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::season::PINNED_MS;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::{Purpose, Terms, VaultHeader, VaultState};
-use onsale_domain::waiting_room::state::RoomState;
-use onsale_domain::{FeedState, PricesState, SectionPlanes, TicketCodes};
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::orders::{FeedState, PricesState};
+use onsale_core::price::List;
+use onsale_core::rejection::Phase;
+use onsale_core::rules::SaleRules;
+use onsale_core::seating::{OCCUPIED, SectionPlanes};
+use onsale_core::ticket::TicketCodes;
+use onsale_core::waiting_room::state::RoomState;
+use onsale_domain::event::policy::Policy;
+use onsale_domain::orders::vault::{Purpose, Terms, VaultHeader, VaultState};
+use onsale_domain::sale::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus};
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1::AuditSnapshot;
+use onsale_map::{Map, RootAuditLog, UndoneChanges};
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_proto::log::v1::AuditSnapshot;
 use prost::Message as _;
 
 use crate::now_ms;

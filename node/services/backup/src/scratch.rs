@@ -13,7 +13,7 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use onsale_domain::Sale;
-use onsale_proto::log::v1::{GroupSnapshot, SaleSnapshot};
+use onsale_log::v1::{GroupSnapshot, SaleSnapshot};
 use prost::Message as _;
 
 /// The directory for the files. Without one, the serialised states stay in memory.

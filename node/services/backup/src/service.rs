@@ -9,7 +9,7 @@ use std::time::{Duration, Instant};
 
 use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_cluster::Cluster;
-use onsale_cluster::types::{ROOT_GROUP, Term};
+use onsale_map::{ROOT_GROUP, Term};
 use prometheus::Registry;
 
 use crate::generations::Lineage;

@@ -22,9 +22,9 @@ use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
 use bytes::Bytes;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
 use onsale_cluster::{Cluster, ReplicaState};
-use onsale_proto::log::v1::{BackupDrill, BackupHead, BackupMark};
+use onsale_log::v1::{BackupDrill, BackupHead, BackupMark};
+use onsale_map::{GroupId, ROOT_GROUP};
 use prometheus::Registry;
 use tokio::runtime::Handle;
 

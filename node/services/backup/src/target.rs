@@ -9,9 +9,8 @@ use std::path::{Path, PathBuf};
 use anyhow::{Context as _, ensure};
 use onsale_api::gap::Gap;
 use onsale_cluster::disk::directory::DirectoryDisk;
-use onsale_cluster::map::Map;
 use onsale_cluster::restore::{Contents, write_data_dir};
-use onsale_cluster::types::NodeId;
+use onsale_map::{Map, NodeId};
 
 use crate::Store;
 use crate::fence::predecessor::{PREDECESSOR_FILE, Predecessor};

@@ -24,9 +24,9 @@ use std::collections::BTreeSet;
 use std::os::unix::fs::PermissionsExt as _;
 
 use bytes::Bytes;
-use onsale_cluster::map::{Map, NodeEntry, NodeState, RootAuditLog};
 use onsale_cluster::restore::{Contents, write_data_dir};
-use onsale_proto::log::v1::{BackupChunk, BackupEntry};
+use onsale_log::v1::{BackupChunk, BackupEntry};
+use onsale_map::{Map, NodeEntry, NodeState, RootAuditLog};
 use tempfile::TempDir;
 
 use super::*;

@@ -10,11 +10,11 @@ use std::path::Path;
 use anyhow::ensure;
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
-use onsale_cluster::map::Map;
-use onsale_cluster::types::ROOT_GROUP;
-use onsale_cluster::uploads::{DIRECTORY, file_name, is_file, is_id, is_intact};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{MapEntry, PutUpload};
+use onsale_cluster::uploads::{DIRECTORY, file_name};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{MapEntry, PutUpload};
+use onsale_map::pictures::{is_file, is_id, is_intact};
+use onsale_map::{Map, ROOT_GROUP};
 use prost::Message as _;
 
 use crate::layout::{Damage, REPAIRS, UPLOADS};

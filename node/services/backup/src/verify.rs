@@ -4,7 +4,7 @@
 use std::fmt;
 
 use anyhow::ensure;
-use onsale_cluster::types::GroupId;
+use onsale_map::GroupId;
 
 use crate::playback::Playback;
 use crate::{Backup, ReplayStart, Span, format_time};

@@ -11,13 +11,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use onsale_account_proto::{AccountPart, AccountQuery, ActiveEventsQuery};
 use onsale_actors::codec::answer::FailureReason::{self, BadRequest, NoLeader};
 use onsale_auth::Caller;
 use onsale_cluster::Cluster;
-use onsale_domain::ids::PartnerId;
-use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
-use onsale_proto::cluster::v1::call_actor_request::Call;
-use onsale_proto::cluster::v1::{AccountPart, AccountQuery, ActiveEventsQuery, CallActorRequest};
+use onsale_core::ids::PartnerId;
+use onsale_log::peer::v1::CallActorRequest;
+use onsale_log::peer::v1::actor_service_client::ActorServiceClient;
+use onsale_log::peer::v1::call_actor_request::Call;
 use prost::Message as _;
 use tokio::time::{Instant, timeout_at};
 

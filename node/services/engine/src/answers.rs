@@ -90,8 +90,8 @@ pub(crate) fn pack_unknown(call_ids: &CallIds) -> (Bytes, u32) {
 #[cfg(test)]
 mod tests {
     use onsale_actors::codec::answer::{Answer, DecidedAt};
-    use onsale_domain::outcome::Done;
-    use onsale_domain::rejection::Rejection;
+    use onsale_core::outcome::Done;
+    use onsale_core::rejection::Rejection;
     use proptest::prelude::*;
 
     use super::*;

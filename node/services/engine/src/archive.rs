@@ -15,9 +15,9 @@ use std::time::Duration;
 use onsale_actors::Sales;
 use onsale_actors::archive::{Archive, ArchivedBytes, CachedSummary};
 use onsale_cluster::Cluster;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_domain::schedule::Schedule;
+use onsale_domain::event::schedule::Schedule;
 use tokio::time::Instant;
 use tracing::Instrument as _;
 
@@ -88,7 +88,7 @@ impl Archive for DirectoryArchive {
         Ok(Box::new(self.0.put(bytes)?))
     }
 
-    fn summarise(&self, id: onsale_domain::ids::SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
+    fn summarise(&self, id: onsale_core::ids::SaleId, sale: &Sale, layout: &[u8], now_ms: u64) -> CachedSummary {
         let mut cached = self.note(sale, now_ms);
         if let Some(summary) = cached.content.downcast_mut::<ArchiveSummary>() {
             let master = sale.vault().master().and_then(|_| self.1.read_early());

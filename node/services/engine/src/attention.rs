@@ -2,8 +2,8 @@
 
 use onsale_auth::role::Right;
 use onsale_auth::role::Right::{ReadEvents, ReadMoney, ReadOrders};
+use onsale_core::rejection::Phase;
 use onsale_domain::Sale;
-use onsale_domain::rejection::Phase;
 
 /// Each kind of item with the permission needed to see it, most urgent first.
 pub const KINDS: [(&str, Right); 9] = [

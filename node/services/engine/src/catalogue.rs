@@ -10,15 +10,16 @@ use std::time::Duration;
 
 use futures::{StreamExt as _, stream};
 use onsale_auth::OrganiserScope;
-use onsale_domain::ids::{ChannelId, SaleId};
+use onsale_core::ids::{ChannelId, SaleId};
+use onsale_log::v1::{ListedName, PutListing};
 use onsale_proto::channel::v1::{
     DisplayName, Event, EventMedium, EventText, Listing, SearchEventsRequest, SearchEventsResponse,
 };
-use onsale_proto::log::v1::{ListedName, PutListing};
 use prost::Message as _;
 use tokio::sync::Mutex;
 use tokio::time::{Instant, timeout_at};
 
+pub use self::search::InvalidField;
 use self::search::Search;
 use self::words::Documents;
 use crate::archive::ArchiveSummary;
@@ -26,8 +27,6 @@ use crate::performance::Performance;
 use crate::routing::peer::{ReaderIdentity, event_at_peer};
 use crate::routing::{EventEntry, LeaderLocation, Router};
 use crate::summary::SaleSummary;
-
-pub use self::search::InvalidField;
 
 const LOG_TARGET: &str = "onsale::catalogue";
 
@@ -248,7 +247,7 @@ pub fn full_event(entry: EventEntry, summary: Option<SaleSummary>) -> Event {
 
 /// Returns whether an event is a draft that only those with its private link may see.
 pub fn is_private(stored: &PutListing) -> bool {
-    stored.is_draft && stored.draft_access() != onsale_proto::log::v1::DraftAccess::Unspecified
+    stored.is_draft && stored.draft_access() != onsale_log::v1::DraftAccess::Unspecified
 }
 
 pub fn listing(stored: &PutListing) -> Listing {

@@ -1,4 +1,4 @@
-//! Reads an organiser's customers from any node. `onsale_domain::organiser::customers` explains keys, contacts and mirrors.
+//! Reads an organiser's customers from any node. `onsale_domain::customers` explains keys, contacts and mirrors.
 //!
 //! The leader of each event runs the `feed`, and answers `reads` of its contacts. A reader first asks the leaders to
 //! feed, so it sees what was bought a moment ago. It checks every contact against its key, because a mirror may lag.
@@ -23,15 +23,14 @@ use futures::{FutureExt as _, StreamExt as _, stream};
 use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::sale::ReadFailure;
 use onsale_api::privacy::{Person, normalize};
-use onsale_cluster::map::{Map, SaleState};
-use onsale_cluster::node::Indexes;
 use onsale_cluster::{Cluster, author};
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::stored::Stored as _;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::organiser::NumberedQuery;
-use onsale_domain::organiser::customers::{Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer};
-use onsale_domain::stored::Stored as _;
-use onsale_proto::cluster::v1::call_actor_request::Call;
+use onsale_domain::customers::{Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer};
+use onsale_domain::sale::organiser::NumberedQuery;
+use onsale_log::peer::v1::call_actor_request::Call;
+use onsale_map::{Indexes, Map, SaleState};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::invoices::{Invoices, OrderInvoices};
@@ -216,8 +215,11 @@ impl Customers {
             return BTreeSet::new();
         };
         let (map, person) = (self.cluster.map(), Person { subject: text.into(), ..Person::default() });
-        let partners =
-            map.partners.keys().map(|id| PartnerId(*id)).chain([PartnerId(0), onsale_domain::till::HOUSE_BOX_OFFICE]);
+        let partners = map
+            .partners
+            .keys()
+            .map(|id| PartnerId(*id))
+            .chain([PartnerId(0), onsale_domain::orders::till::HOUSE_BOX_OFFICE]);
         partners
             .filter_map(|partner| key_of(&master, organiser, partner, &person))
             .chain(address_key(&master, organiser, text))

@@ -3,14 +3,15 @@
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
-use onsale_cluster::map::Map;
 use onsale_cluster::node::MapFailure;
 use onsale_domain::Sale;
-use onsale_domain::directory::DirectoryEntry;
-use onsale_domain::protocol::{Batch, Channel, Message};
-use onsale_domain::season::StepReply;
-use onsale_proto::log::v1::ScheduleSale;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_domain::command::Message;
+use onsale_domain::event::directory::DirectoryEntry;
+use onsale_domain::packages::seasons::StepReply;
+use onsale_domain::protocol::{Batch, Channel};
+use onsale_log::v1::ScheduleSale;
+use onsale_log::v1::map_change::Change;
+use onsale_map::Map;
 use prost::Message as _;
 use tokio::time::timeout;
 

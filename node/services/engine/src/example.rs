@@ -1,8 +1,8 @@
 //! A waiting-room fixture for the tests of metrics and wait times.
 
 use onsale_actors::sale::RoomView;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::{RoomPhase, VisitorCounts};
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::{RoomPhase, VisitorCounts};
 
 /// Returns an open waiting room without visitors.
 pub fn open_room() -> RoomView {

@@ -6,12 +6,12 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_actors::sale::ReadFailure;
-use onsale_domain::exchange::queries::EventQuery;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::Rejection;
-use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
-use onsale_proto::cluster::v1::call_actor_request::Call;
-use onsale_proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_domain::event::queries::EventQuery;
+use onsale_log::peer::v1::actor_service_client::ActorServiceClient;
+use onsale_log::peer::v1::call_actor_request::Call;
+use onsale_log::peer::v1::{CallActorRequest, OrganiserQuery};
 
 use self::FailureReason::{BadRequest, NoLeader};
 use crate::routing::{LeaderLocation, Router};

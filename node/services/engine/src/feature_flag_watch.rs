@@ -5,8 +5,8 @@ use std::time::Duration;
 use onsale_api::feature_flags::CohortCounts;
 use onsale_cluster::Cluster;
 use onsale_cluster::author::{self, Author};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{Byline, PutRelease};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{Byline, PutRelease};
 use prometheus::{
     IntCounterVec, IntGaugeVec, Registry, register_int_counter_vec_with_registry, register_int_gauge_vec_with_registry,
 };

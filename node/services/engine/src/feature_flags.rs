@@ -13,9 +13,9 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use arc_swap::ArcSwap;
 use onsale_api::feature_flags::{Behaviour, CohortCounts};
-use onsale_cluster::map::{BUCKETS, Map};
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
-use onsale_proto::log::v1::PutRelease;
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
+use onsale_log::v1::PutRelease;
+use onsale_map::{BUCKETS, Map};
 use siphasher::sip::SipHasher24;
 
 use self::canary::Canary;

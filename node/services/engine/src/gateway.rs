@@ -27,24 +27,23 @@ use std::sync::atomic::{AtomicUsize, Ordering};
 use std::time::Duration;
 
 use onsale_actors::calls::{AnswerReceiver as _, CallIds, Calls};
+use onsale_core::ids::{ChannelId, SaleId};
 use onsale_domain::command::MetricCategory;
-use onsale_domain::ids::{ChannelId, SaleId};
 use onsale_proto::channel::v1::FailureReason;
 
+pub use self::batcher::Batcher;
+pub use self::checkouts::Checkouts;
 use self::commands::{Commands, Tally};
+pub use self::directory::{Directory, PeerChannel, Route, boxed};
 use self::flight::InFlightBatch;
+pub use self::forwarding::Forwarding;
 use self::link::Links;
 use self::metrics::BusyCause;
+pub use self::metrics::{EntryPoint, GatewayMetrics};
 use self::slow::SlowBatches;
 use crate::answers::pack_failures;
 use crate::feature_flags::FeatureFlags;
 use crate::trace::CallSpan;
-
-pub use self::batcher::Batcher;
-pub use self::checkouts::Checkouts;
-pub use self::directory::{Directory, PeerChannel, Route, boxed};
-pub use self::forwarding::Forwarding;
-pub use self::metrics::{EntryPoint, GatewayMetrics};
 
 /// The gateway's limits.
 #[derive(Clone, Debug, PartialEq)]

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use onsale_actors::feed::{DroppedHoldEndings, FeedItem};
 use onsale_auth::risk::{HoldEnded, HoldOutcome, RiskScorer};
-use onsale_domain::change::Fact;
-use onsale_domain::ids::BuyerId;
+use onsale_core::change::Fact;
+use onsale_core::ids::BuyerId;
 use onsale_index::TICK;
 use tokio::sync::mpsc;
 use tokio::sync::mpsc::error::TryRecvError;
@@ -93,8 +93,8 @@ mod tests {
 
     use onsale_actors::feed::Reservation;
     use onsale_auth::risk::{JoinAttempt, RiskLimits, Rules, Verdict};
-    use onsale_domain::change::Change;
-    use onsale_domain::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
+    use onsale_core::change::Change;
+    use onsale_core::ids::{HoldId, OrderId, PartnerId, Revision, SaleId, VisitorId};
     use tokio::time::Instant;
 
     use super::*;

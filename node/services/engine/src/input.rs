@@ -30,16 +30,15 @@ use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::{self, PassKeys, Purpose};
 use onsale_auth::token::read_token;
 use onsale_auth::{Caller, buyer};
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
+use onsale_core::rejection::PassFault;
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId, VisitorId};
-use onsale_domain::rejection::PassFault;
 use onsale_proto::channel::v1::JoinRequest;
 use onsale_units::Message;
 use tonic_types::FieldViolation;
 
 pub use self::checkout::{Checkout, EncryptedCommand, second_key};
-pub use self::lists::CommandBuffers;
-pub use self::lists::{read_buyer, read_trip, read_types};
+pub use self::lists::{CommandBuffers, read_buyer, read_trip, read_types};
 pub use self::personal::{HasPersonalData, WithEnvelope};
 pub use self::season::SeasonHold;
 

@@ -1,4 +1,4 @@
-//! Files the invoices of the events that this node leads with their organisers. `onsale_domain::invoicing` has the model.
+//! Files the invoices of the events that this node leads with their organisers. `onsale_domain::money::invoicing` has the model.
 //!
 //! It reads the organiser's documents of an order, appends those that are missing, and copies the result to the event.
 //! The organiser ignores an append that another has overtaken, so filing may be repeated or run twice at once.
@@ -18,11 +18,11 @@ use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_api::time_zone::Zone;
 use onsale_cluster::components::WallClock;
 use onsale_cluster::{Cluster, author};
+use onsale_core::ids::{IdempotencyKey, OrderId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{IdempotencyKey, OrderId, SaleId};
-use onsale_domain::invoicing::{Cursor, Document, Filed, FiledInvoices};
-use onsale_domain::organiser::invoices::{Filing, GetInvoices, History, KEEP_YEARS, Record};
+use onsale_domain::money::invoicing::archive::{Filing, GetInvoices, History, KEEP_YEARS, Record};
+use onsale_domain::money::invoicing::{Cursor, Document, Filed, FiledInvoices};
 
 use self::compose::{Composer, OrderFacts};
 pub use self::compose::{day_number, document_id, seller};

@@ -4,13 +4,12 @@ use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use onsale_actors::SaleHandle;
-use onsale_cluster::map::Map;
-use onsale_cluster::types::NodeId;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_proto::cluster::v1::vault_service_client::VaultServiceClient;
-use onsale_proto::cluster::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
-use onsale_proto::log::v1::{PutIdentityProvider, PutMailServer};
+use onsale_log::peer::v1::vault_service_client::VaultServiceClient;
+use onsale_log::peer::v1::{GetKeyStatusRequest, GetKeyStatusResponse};
+use onsale_log::v1::{PutIdentityProvider, PutMailServer};
+use onsale_map::{Map, NodeId};
 
 use crate::archive::ArchiveSummary;
 use crate::providers::stored;
@@ -30,7 +29,7 @@ pub fn mail_context(server: &PutMailServer) -> String {
 }
 
 /// Binds the backup's secrets to one store and account.
-pub fn backup_context(backup: &onsale_proto::log::v1::PutBackup) -> String {
+pub fn backup_context(backup: &onsale_log::v1::PutBackup) -> String {
     format!("backup {}\n{}", backup.endpoint, backup.access_key_id)
 }
 
@@ -135,8 +134,8 @@ pub async fn status_of(router: &dyn Router, node: NodeId) -> Option<GetKeyStatus
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1::map_change::Change;
-    use onsale_proto::log::v1::{OwnerEmail, OwnerEmails, PartnerWebhook, PutPaymentAccount};
+    use onsale_log::v1::map_change::Change;
+    use onsale_log::v1::{OwnerEmail, OwnerEmails, PartnerWebhook, PutPaymentAccount};
 
     use super::*;
     use crate::privacy::MasterKeys;

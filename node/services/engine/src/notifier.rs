@@ -6,10 +6,10 @@ use std::sync::{Arc, OnceLock};
 use futures::future::BoxFuture;
 use onsale_api::privacy::Person;
 use onsale_auth::OverLimit;
-use onsale_domain::ids::{IdempotencyKey, PartnerId};
-use onsale_domain::organiser::invoices::Record;
-use onsale_proto::cluster::v1::notice_service_server::NoticeService;
-use onsale_proto::cluster::v1::{RenderSectionRequest, RenderSectionResponse};
+use onsale_core::ids::{IdempotencyKey, PartnerId};
+use onsale_domain::money::invoicing::archive::Record;
+use onsale_log::peer::v1::notice_service_server::NoticeService;
+use onsale_log::peer::v1::{RenderSectionRequest, RenderSectionResponse};
 use tonic::{Request, Response, Status};
 
 use crate::webhooks::Webhooks;

@@ -9,14 +9,15 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::price::{
+use onsale_core::ids::ChannelId;
+use onsale_core::orders::PriceList;
+use onsale_core::price::{
     Basket, FeePer, Kind, List, Price, PriceLocation, PurchaseOptions, RuleStock, Scratch, ShortString, TicketChoice,
     TicketType, WHOLE_PPM,
 };
-use onsale_domain::rejection::Phase;
-use onsale_domain::sale::Supply;
-use onsale_domain::{PriceList, Sale};
+use onsale_core::rejection::Phase;
+use onsale_core::seating::Supply;
+use onsale_domain::Sale;
 use onsale_proto::channel::v1 as pb;
 
 pub struct Offer {
@@ -359,12 +360,12 @@ impl Offer {
 fn is_retired(sale: &Sale, place: &Supply) -> bool {
     let section = place.section;
     let plan = sale.venue().sections.get(usize::from(section));
-    let Some(onsale_domain::venue::SectionPlan::Seated { rows, .. }) = plan else {
-        return sale.section_status(section) == onsale_domain::plan::SectionStatus::Retired;
+    let Some(onsale_core::venue::SectionPlan::Seated { rows, .. }) = plan else {
+        return sale.section_status(section) == onsale_domain::event::sections::SectionStatus::Retired;
     };
     let seats = (0..).zip(rows.iter().flat_map(|row| &row.seats));
     let mut own = seats.filter(|(_, it)| it.category == place.category);
-    own.all(|(seat, _)| sale.is_retired(onsale_domain::ids::SeatRef { section, seat }))
+    own.all(|(seat, _)| sale.is_retired(onsale_core::ids::SeatRef { section, seat }))
 }
 
 fn price_location(place: &Supply) -> PriceLocation {

@@ -1,9 +1,11 @@
 //! Builds the message that describes an order to its partner.
 
 use onsale_api::prices::price_message;
-use onsale_domain::ids::OrderId;
-use onsale_domain::order::Order;
-use onsale_domain::sale::{OrderEnding, OrderHistory, PriceWithList, Sale};
+use onsale_core::ids::OrderId;
+use onsale_core::order::Order;
+use onsale_domain::Sale;
+use onsale_domain::event::PriceWithList;
+use onsale_domain::orders::{OrderEnding, OrderHistory};
 use onsale_proto::channel::v1::{GetOrderResponse, NamedSeats, OrderState, Price, PricePart};
 
 use crate::output;
@@ -15,8 +17,8 @@ pub fn order_message(
 ) -> GetOrderResponse {
     let Order { id, hold, buyer, partner: _, channel, payment, placed_at_ms: _, seats, state } = order;
     let state = match state {
-        onsale_domain::order::OrderState::Paid => OrderState::Paid,
-        onsale_domain::order::OrderState::Cancelled => OrderState::Cancelled,
+        onsale_core::order::OrderState::Paid => OrderState::Paid,
+        onsale_core::order::OrderState::Cancelled => OrderState::Cancelled,
     };
     GetOrderResponse {
         order_id: output::id(id.0),

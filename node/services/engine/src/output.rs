@@ -1,7 +1,7 @@
 //! Converts IDs and seats to the messages of the partner API.
 
 use bytes::Bytes;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_core::outcome::{SeatRun, SeatRuns};
 
 pub fn id(id: u128) -> Bytes {
     Bytes::copy_from_slice(&id.to_be_bytes())

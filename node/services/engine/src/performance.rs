@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
-use onsale_cluster::map::Map;
-use onsale_domain::ids::SeatRef;
+use onsale_core::ids::SeatRef;
 use onsale_locale::{Language, names};
+use onsale_log::v1::PutListing;
+use onsale_map::Map;
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_proto::log::v1::PutListing;
 use onsale_units::visit::Visit;
 
 use crate::routing::{EventEntry, cluster_map};
@@ -141,12 +141,12 @@ impl Performance {
 /// Returns what distinguishes an event from those of other clusters in a buyer's calendar.
 pub fn calendar_id(event_id: u64, ticket_secret: [u8; 32]) -> String {
     let input = [&b"calendar"[..], &event_id.to_le_bytes(), &ticket_secret].concat();
-    format!("{:032x}", onsale_domain::after_sale::hash_key(input))
+    format!("{:032x}", onsale_core::digest::hash_key(input))
 }
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1::{ListedName, ListedText};
+    use onsale_log::v1::{ListedName, ListedText};
 
     use super::*;
 

@@ -18,13 +18,15 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
-use onsale_cluster::node::Indexes;
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::{DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry};
-use onsale_proto::cluster::v1::FindEnvelopesRequest;
+use onsale_domain::orders::vault::{
+    DisclosureKind, ENVELOPES_PER_COMMAND_MAX, Envelope, Origin, Tag, Tags, VaultEntry,
+};
+use onsale_log::peer::v1::FindEnvelopesRequest;
+use onsale_map::Indexes;
 use tokio::time::Instant;
 
 use self::events::Events;

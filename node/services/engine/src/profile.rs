@@ -1,7 +1,7 @@
 //! An organiser as buyers see it, read from the cluster map.
 
-use onsale_cluster::map::Map;
-use onsale_proto::log::v1::{ProfileText, PutUpload};
+use onsale_log::v1::{ProfileText, PutUpload};
+use onsale_map::Map;
 
 /// Any field may be empty.
 #[derive(Clone, Debug, Default)]

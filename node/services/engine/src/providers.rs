@@ -27,12 +27,14 @@ use async_trait::async_trait;
 use bytes::Bytes;
 use onsale_actors::payment_worker;
 use onsale_auth::breaker::{Breaker, BreakerState};
-use onsale_domain::command::{Command, PaymentReference, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::ledger::holders::Holding;
-use onsale_domain::price::ShortString;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Money};
+use onsale_cluster::components::Net;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::money::ledger::holders::Holding;
+use onsale_domain::orders::PaymentTask;
 use onsale_payments::account::{Failure, PaymentTerms, Purchase, RefundRequest};
 use onsale_payments::link::Link;
 use onsale_payments::sandbox::{
@@ -46,14 +48,12 @@ use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep_until, timeout};
 
 use self::budget::{Budget, Priority};
-use self::unsettled::Work;
-use crate::forward::{ForwardedRequest, HttpForwarder};
-
-pub use self::config::PaymentConfig;
-pub use self::config::ProviderConfig;
+pub use self::config::{PaymentConfig, ProviderConfig};
 pub use self::real::LiveAccount;
 pub use self::registry::Providers;
+use self::unsettled::Work;
 pub use self::webhooks::WebhookCounts;
+use crate::forward::{ForwardedRequest, HttpForwarder};
 
 /// Longer responses are discarded.
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
@@ -253,8 +253,8 @@ impl Provider {
             }
             commands.extend(outside);
         }
-        let refused = status.refusal.as_deref().map(onsale_domain::PaymentNote::refused);
-        let pending = status.is_processing.then_some(onsale_domain::PaymentNote::Pending);
+        let refused = status.refusal.as_deref().map(onsale_domain::payments::PaymentNote::refused);
+        let pending = status.is_processing.then_some(onsale_domain::payments::PaymentNote::Pending);
         for note in refused.into_iter().chain(pending) {
             commands.push(Command::from(Service::NotePayment { order, provider: self.name, note }));
         }
@@ -269,10 +269,15 @@ impl Provider {
 /// Calls providers for the payment workers of the sales that this node leads.
 pub struct ProviderClient {
     pub providers: Providers,
-    pub forward: HttpForwarder,
+    /// Private, because it has no TLS and so must not call other nodes.
+    forward: HttpForwarder,
 }
 
 impl ProviderClient {
+    pub fn new(providers: Providers, net: Arc<dyn Net>) -> ProviderClient {
+        ProviderClient { providers, forward: HttpForwarder::new(net) }
+    }
+
     /// Calls a sandbox provider, within its rate limit and circuit breaker. Returns `None` on any failure.
     async fn request<T: DeserializeOwned>(
         &self,
@@ -369,7 +374,7 @@ impl payment_worker::Providers for ProviderClient {
         if self.providers.is_reinstating() {
             return None;
         }
-        if due.provider().is(onsale_domain::Payment::BANK_TRANSFER) {
+        if due.provider().is(onsale_core::orders::Payment::BANK_TRANSFER) {
             let reason = "this was paid by bank transfer. Transfer the money back, and record the refund";
             return Some(refunds::stop_commands(due, reason));
         }

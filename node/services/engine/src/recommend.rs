@@ -8,7 +8,7 @@ mod shared;
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use onsale_domain::ids::{BuyerId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 use onsale_index::{Index, Kind, Query, QueryError, RowState};
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Mutex;

@@ -12,12 +12,11 @@ use onsale_actors::relay::SaleClient;
 use onsale_actors::sales::sweep::{Scope, Sweep};
 use onsale_actors::{SaleHandle, Sales};
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{Map, SaleState};
-use onsale_cluster::types::Term;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
 use onsale_domain::protocol::{Pending, PendingKind};
+use onsale_map::{Map, SaleState, Term};
 use prometheus::{
     IntGauge, IntGaugeVec, Registry, register_int_gauge_vec_with_registry, register_int_gauge_with_registry,
 };

@@ -8,9 +8,9 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{Map, TokenId, TokenScope};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{RevokeTokens, TokenRevocation};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{RevokeTokens, TokenRevocation};
+use onsale_map::{Map, TokenId, TokenScope};
 use tokio::time::{Instant, sleep_until};
 
 const WRITE_EVERY: Duration = Duration::from_millis(250);

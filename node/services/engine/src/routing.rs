@@ -10,9 +10,9 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_cluster::level::Level;
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1::PutListing;
+use onsale_core::ids::SaleId;
+use onsale_log::v1::PutListing;
+use onsale_map::level::Level;
 
 pub use self::cluster_map::ClusterRouter;
 use crate::gateway::PeerChannel;
@@ -29,7 +29,7 @@ pub struct EventEntry {
     pub starts_at_ms: i64,
     pub test_mode: bool,
     pub series_id: Option<u64>,
-    pub details: onsale_proto::log::v1::SaleDetails,
+    pub details: onsale_log::v1::SaleDetails,
     pub listing: Option<Arc<PutListing>>,
 }
 

@@ -9,13 +9,13 @@ use onsale_actors::codec::answer::{Answer, FailureReason};
 use onsale_actors::codec::record;
 use onsale_actors::relay::SaleClient;
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{Map, MapRejection, SaleEntry};
 use onsale_cluster::node::MapFailure;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::command::{Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::season::StepReply;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{SaleState, SetSaleState};
+use onsale_domain::packages::seasons::StepReply;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{SaleState, SetSaleState};
+use onsale_map::{Map, MapRejection, SaleEntry};
 use tokio::time::{Instant, timeout};
 
 use crate::gateway::Gateway;
@@ -31,7 +31,7 @@ pub fn events<'a>(map: &'a Map, like: &SaleEntry, name: &str) -> Vec<&'a SaleEnt
     let mut events = Vec::from_iter(map.sales.values().filter(|it| {
         it.details.season == name
             && (&it.organiser, it.test_mode) == (&like.organiser, like.test_mode)
-            && it.state != onsale_cluster::map::SaleState::Reserved
+            && it.state != onsale_map::SaleState::Reserved
     }));
     events.sort_by_key(|it| it.starts_at_ms);
     events

@@ -5,8 +5,8 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex, PoisonError};
 
 use bytes::Bytes;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
+use onsale_core::ids::SeatRef;
+use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_plan::LayoutError;
 use onsale_plan::names::{Named, SeatRange, seat_names};
 use onsale_plan::slots::TimedProduct;

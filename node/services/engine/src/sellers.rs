@@ -4,10 +4,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_auth::Keys as _;
-use onsale_cluster::map::{Map, SaleEntry};
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::sellers::Sellers;
-use onsale_domain::till::HOUSE_BOX_OFFICE;
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_domain::event::sellers::Sellers;
+use onsale_domain::orders::till::HOUSE_BOX_OFFICE;
+use onsale_map::{Map, SaleEntry};
 
 use crate::routing::{ClusterRouter, Router};
 use crate::shops::OWN_SHOP;
@@ -130,13 +130,13 @@ mod tests {
 
     #[test]
     fn key_makes_a_counter_only_while_it_is_valid() {
-        let key = onsale_cluster::map::ApiKey {
+        let key = onsale_map::ApiKey {
             key_id: "key".into(),
             partner: 1,
             salt: Vec::new(),
             hash: Vec::new(),
             operator: false,
-            access: Some(onsale_proto::log::v1::Access {
+            access: Some(onsale_log::v1::Access {
                 all_orders: Some(true),
                 from_ms: 10,
                 until_ms: 20,

@@ -4,14 +4,14 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::join_all;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::offers::GetAllowance;
-use onsale_domain::organiser::{NumberedQuery as _, Query as _};
-use onsale_domain::shared_codes::Allowance;
-use onsale_domain::stored::Stored as _;
-use onsale_proto::cluster::v1::actor_service_client::ActorServiceClient;
-use onsale_proto::cluster::v1::call_actor_request::Call;
-use onsale_proto::cluster::v1::{CallActorRequest, OrganiserQuery};
+use onsale_core::ids::SaleId;
+use onsale_core::promo_codes::shared::Allowance;
+use onsale_core::stored::Stored as _;
+use onsale_domain::promotions::shared_codes::offers::GetAllowance;
+use onsale_domain::sale::organiser::{NumberedQuery as _, Query as _};
+use onsale_log::peer::v1::actor_service_client::ActorServiceClient;
+use onsale_log::peer::v1::call_actor_request::Call;
+use onsale_log::peer::v1::{CallActorRequest, OrganiserQuery};
 use tokio::time::timeout;
 
 use crate::gateway::boxed;

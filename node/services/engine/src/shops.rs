@@ -6,9 +6,9 @@ use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
-use onsale_domain::ids::PartnerId;
-use onsale_proto::cluster::v1::RelayShopRequest as Shop;
-use onsale_proto::cluster::v1::vault_service_client::VaultServiceClient;
+use onsale_core::ids::PartnerId;
+use onsale_log::peer::v1::RelayShopRequest as Shop;
+use onsale_log::peer::v1::vault_service_client::VaultServiceClient;
 use tokio::time::{Instant, timeout};
 
 pub const ANNOUNCE_EVERY: Duration = Duration::from_secs(5);

@@ -2,10 +2,10 @@
 
 pub use jiff::civil::Date;
 use onsale_api::time_zone::Zone;
+use onsale_core::ids::ChannelId;
+use onsale_core::inventory::{SLOTS_MAX, Slot};
+use onsale_core::product::ProductKind;
 use onsale_domain::Sale;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::inventory::{SLOTS_MAX, Slot};
-use onsale_domain::product::ProductKind;
 
 /// The slots with tickets that the summary of a long calendar counts: at least a week of quarter hours by day.
 const OUTLOOK_SLOTS: usize = 400;

@@ -1,9 +1,9 @@
 //! Summarises a sale for the catalogue: its phase, seat counts, prices and popularity.
 
+use onsale_core::ids::ChannelId;
+use onsale_core::rejection::Phase;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::EventStatus;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rejection::Phase;
+use onsale_domain::sale::after_sale::EventStatus;
 use onsale_proto::channel::v1::{Event, EventPhase, PriceRange, SeatCounts, WaitingRoom};
 
 use crate::offer::{Offer, opens_at_ms};

@@ -12,9 +12,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use onsale_actors::{SaleHandle, Sales};
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{Map, SaleEntry};
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::{GroupId, Map, SaleEntry};
 use onsale_proto::channel::v1::EventPhase;
 
 pub use self::index::EventIndex;

@@ -15,9 +15,9 @@ use std::time::Duration;
 
 use onsale_actors::Sales;
 use onsale_actors::sale::{QueuePositions, RoomView};
-use onsale_domain::ids::{PartnerId, SaleId, VisitorId};
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::{QueueState, Status};
+use onsale_core::ids::{PartnerId, SaleId, VisitorId};
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::{QueueState, Status};
 use onsale_proto::channel::v1::{Place, VisitorPhase};
 use prometheus::Registry;
 use tokio::time::{Instant, sleep, timeout};

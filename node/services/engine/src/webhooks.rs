@@ -12,9 +12,9 @@ use std::time::Duration;
 
 use onsale_auth::{Authenticator, RateLimit};
 use onsale_cluster::Cluster;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
+use onsale_log::v1::{PartnerWebhook, WebhookProgress};
 use onsale_proto::channel::v1::FeedEntry;
-use onsale_proto::log::v1::{PartnerWebhook, WebhookProgress};
 use tokio::sync::oneshot;
 
 pub use self::requests::{Requests, WebhookError};

@@ -1,13 +1,12 @@
 //! Parses the cells of an imported row: texts, codes, counts, amounts and contact details.
 
+use onsale_api::imports::RowError;
 use onsale_api::privacy::Person;
-use onsale_domain::price::{List, TICKETS_MAX};
+use onsale_core::price::{List, TICKETS_MAX};
 use onsale_prices::Currency;
 use onsale_sheets::Row;
 use onsale_units::message;
 use onsale_units::text::{is_forbidden, words};
-
-use crate::report::RowError;
 
 const TEXT_BYTES_MAX: usize = 200;
 /// Placeholders that mean that a cell has no value.

@@ -3,21 +3,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_api::imports::{ImportReport, RowError};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
+use onsale_core::ids::{ChannelId, PartnerId, SaleId, SeatRef};
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::EventStatus;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId, SeatRef};
-use onsale_domain::import::Item;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection;
+use onsale_domain::administration::import::Item;
+use onsale_domain::sale::after_sale::EventStatus;
 use onsale_engine::privacy::MasterKeys;
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
 use onsale_units::{Message, message};
 
 use crate::file::Performance;
-use crate::report::{ImportReport, RowError};
 use crate::seats::SeatIndex;
 
 /// The maximum number of tickets or seats in one import, across all its performances.

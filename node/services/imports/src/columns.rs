@@ -9,6 +9,7 @@ mod unknown;
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::civil::Date;
+use onsale_api::imports::{ImportReport, RowError};
 use onsale_api::problem::Problem;
 use onsale_prices::Currency;
 use onsale_sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
@@ -20,7 +21,6 @@ use onsale_units::{Message, message};
 use self::unknown::{Judgement, Unknown};
 use crate::cells::unless_blank;
 use crate::fields::Field;
-use crate::report::{ImportReport, RowError};
 use crate::status::{self, Kind, is_in};
 
 const ROWS_MAX: usize = 100_000;

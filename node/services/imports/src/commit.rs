@@ -1,4 +1,4 @@
-//! Streams an import to its events, and starts the transaction that decides it, as defined in `onsale_domain::import`. If this
+//! Streams an import to its events, and starts the transaction that decides it, as defined in `onsale_domain::administration::import`. If this
 //! node stops, the sales finish or roll back the import themselves.
 //!
 //! [`Step::Begin`] can be repeated, and fails once an event has aborted, so it also serves as the heartbeat. In a
@@ -12,12 +12,12 @@ use futures::future::{join_all, try_join_all};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_actors::relay::SaleClient;
 use onsale_api::problem::Problem;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
+use onsale_domain::administration::import::{Item, Manifest, NO_HOME, StagedPart, Step};
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::import::{Item, Manifest, NO_HOME, StagedPart, Step};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::StepReply;
-use onsale_domain::stored::Stored as _;
+use onsale_domain::packages::seasons::StepReply;
 use tokio::time::{Instant, sleep};
 
 use crate::changes::{Changes, PlannedItem, Seller};

@@ -4,15 +4,15 @@
 
 use std::collections::{BTreeSet, HashMap};
 
+use onsale_api::imports::ImportReport;
 use onsale_api::privacy::Person;
-use onsale_domain::ids::OrderId;
-use onsale_domain::import::Item;
-use onsale_domain::order::OrderState;
+use onsale_core::ids::OrderId;
+use onsale_core::order::OrderState;
+use onsale_domain::administration::import::Item;
 use onsale_units::message;
 use onsale_units::text::fold;
 
 use crate::changes::{Changes, Event};
-use crate::report::ImportReport;
 
 /// The most earlier people with one name or address that a row is compared with.
 const COMPARED_MAX: usize = 100;

@@ -1,9 +1,8 @@
 //! Parses dates and times in the many formats that spreadsheets contain. It never guesses the order of day and month.
 
 use jiff::civil::{Date, Time};
+use onsale_api::imports::DateOrder;
 use onsale_api::time_zone::Zone;
-
-use crate::request::DateOrder;
 
 /// Month names in English, German, French, Spanish, Italian and Dutch, without accents.
 const MONTHS: [&str; 12] = [

@@ -1,8 +1,7 @@
 //! The fields of each kind of import, and the headings by which their columns are recognised.
 
+use onsale_api::imports::ImportKind;
 use onsale_units::{Message, message};
-
-use crate::request::ImportKind;
 
 /// A field's name, and its alternative column headings in order of preference.
 pub(crate) type Field = (&'static str, &'static [&'static str]);

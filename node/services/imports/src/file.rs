@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::civil::{Date, DateTime};
+use onsale_api::imports::{DateOrder, ImportKind, ImportPerformance, ImportQuery, ImportReport, RowError};
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use onsale_domain::ids::SaleId;
-use onsale_domain::season::EVENTS_MAX;
+use onsale_core::ids::SaleId;
+use onsale_domain::protocol::EVENTS_MAX;
 use onsale_sheets::Row;
 use onsale_sheets::mapping::Mappings;
 use onsale_units::message;
@@ -14,8 +15,6 @@ use onsale_units::message;
 use crate::columns::{Columns, Source};
 use crate::dates::ParsedDate;
 use crate::fields;
-use crate::report::{ImportPerformance, ImportReport, RowError};
-use crate::request::{DateOrder, ImportKind, ImportQuery};
 
 /// Enough for signed barcodes, which are the longest values.
 const CELL_BYTES_MAX: usize = 1_000;
@@ -243,7 +242,7 @@ impl File {
 }
 
 pub(crate) fn card_key(code: &str) -> u128 {
-    onsale_domain::after_sale::voucher_key(&onsale_units::text::fold(code))
+    onsale_domain::sale::after_sale::voucher_key(&onsale_units::text::fold(code))
 }
 
 fn check_cells(row: &Row<'_>, kind: ImportKind) -> Result<(), RowError> {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //!   request ─► file ─► orders, lists ─► changes ─► commit
-//!               │           │              │          sends them through the protocol of `onsale_domain::import`
+//!               │           │              │          sends them through the protocol of `onsale_domain::administration::import`
 //!               │           │              └─ tried on copies of the sales
 //!               │           └─ read `cells`, and find `seats` and `corrections`
 //!               └─ gives the `columns` their `fields`, and finds each row's performance by its `dates`
@@ -17,24 +17,20 @@ mod corrections;
 mod dates;
 mod fields;
 mod file;
-pub mod history;
 mod lists;
 pub mod members;
 mod orders;
-mod report;
-mod request;
 mod seats;
 mod status;
 #[cfg(test)]
 mod tests;
 
+use onsale_api::imports::{ImportKind, ImportReport};
+use onsale_api::problem::Problem;
+
 pub use self::changes::{Changes, Event, Seller};
 pub use self::file::{File, Performance};
 pub use self::lists::{promo_codes, refuse_voucher_keys, screen_codes, seat_list};
-pub use self::report::ImportReport;
-pub use self::request::{ImportKind, ImportQuery, SeatListQuery};
-
-use onsale_api::problem::Problem;
 
 /// Validates a file and returns the changes that it would make. `events` must be those of [`File::events`].
 pub fn check(mut file: File, events: Vec<Event>, seller: Seller) -> Result<(ImportReport, Changes), Problem> {

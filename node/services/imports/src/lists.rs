@@ -4,28 +4,27 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use jiff::civil::Date;
+use onsale_api::imports::{ImportCodeTarget, ImportKind, ImportReport, RowError, SeatListQuery};
 use onsale_api::problem::Problem;
 use onsale_api::promo_codes::{CodeFile, code_in};
-use onsale_domain::ids::SeatRef;
-use onsale_domain::import::Item;
-use onsale_domain::price::{List, TICKETS_MAX};
-use onsale_domain::promo_codes::{Codes, Target, TargetKind};
-use onsale_domain::{Purpose, Sale};
+use onsale_core::ids::SeatRef;
+use onsale_core::price::{List, TICKETS_MAX};
+use onsale_core::promo_codes::{Codes, Target, TargetKind};
+use onsale_core::seating::Purpose;
+use onsale_domain::Sale;
+use onsale_domain::administration::import::Item;
 use onsale_plan::seat_list::{COLUMNS, Line, to_plan};
 use onsale_sheets::Row;
 use onsale_sheets::mapping::Mappings;
 use onsale_units::{Message, message};
 
-use crate::cells;
 use crate::changes::{
     Changes, Event, PLACES_MAX, PlannedItem, label, single_seat, taken_error, too_many_error, with_seat_indexes,
 };
 use crate::columns::{Columns, Source};
-use crate::fields;
 use crate::file::{File, Performance, card_key};
-use crate::report::{ImportCodeTarget, ImportReport, RowError};
-use crate::request::{ImportKind, SeatListQuery};
 use crate::seats::Selection;
+use crate::{cells, fields};
 
 const REASONS_MAX: usize = 100;
 const VOUCHER_CODE_MIN: usize = 6;

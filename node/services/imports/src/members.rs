@@ -3,19 +3,18 @@
 use std::collections::{BTreeSet, HashMap};
 use std::sync::Arc;
 
+use onsale_api::imports::{ImportKind, ImportReport, MemberImportQuery, RowError};
 use onsale_api::members::day_of;
 use onsale_api::problem::Problem;
 use onsale_api::time_zone::Zone;
-use onsale_domain::command::PaymentReference;
-use onsale_domain::ids::{OrderId, SeatRef};
-use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
-use onsale_domain::memberships::{CardChange, Day, Period, Plan};
+use onsale_core::ids::{OrderId, SeatRef};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_domain::administration::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use onsale_domain::promotions::memberships::{CardChange, Day, Period, Plan};
 use onsale_sheets::Row;
 use onsale_sheets::mapping::Mappings;
 use onsale_units::message;
 use onsale_units::text::fold;
-use schemars::JsonSchema;
-use serde::Deserialize;
 
 use crate::cells;
 use crate::changes::{Changes, Event, PlannedItem, Seller, single_seat};
@@ -23,8 +22,6 @@ use crate::columns::{Columns, SKIP, Source};
 use crate::dates::ParsedDate;
 use crate::fields::{self, Field};
 use crate::orders::{BARCODE_MIN, order_id};
-use crate::report::{ImportReport, RowError};
-use crate::request::{DateOrder, ImportKind};
 use crate::status::is_in;
 
 const DATES: [&str; 2] = ["valid_from", "valid_until"];
@@ -43,25 +40,6 @@ const FIELDS: [Field; 8] = [
     ("onsale_card", &[]),
 ];
 
-#[derive(Clone, Default, Deserialize, JsonSchema)]
-#[serde(default, deny_unknown_fields)]
-pub struct MemberImportQuery {
-    /// Only reports what would be imported.
-    pub preview: bool,
-    /// The name of the sheet. Detected by default.
-    sheet: Option<String>,
-    /// The number of the row with the headings, or 0 for none. Detected by default.
-    header_row: Option<u32>,
-    /// Columns by number or letter, such as `email:3,valid_until:F`. Column 0 leaves a field out.
-    columns: Option<String>,
-    /// The fields of columns and the meanings of values, as JSON. An import saves it for files with the same headings.
-    pub mapping: Option<String>,
-    /// How to read a date such as 01/02/2027, if the file does not show it.
-    date_order: Option<DateOrder>,
-    /// Email the new cards that have not expired.
-    send_tickets: bool,
-}
-
 /// Set the `cards` before the `changes` are committed, so that no card ever has other dates.
 pub struct MemberImport {
     pub report: ImportReport,
@@ -72,7 +50,7 @@ pub struct MemberImport {
 }
 
 /// Finds a card by the number that an export gives it.
-pub type FindCard = fn(&onsale_domain::Sale, u64, &str) -> Option<onsale_domain::TicketNumber>;
+pub type FindCard = fn(&onsale_domain::Sale, u64, &str) -> Option<onsale_core::ticket::TicketNumber>;
 
 struct Reader<'a> {
     event: &'a Event,

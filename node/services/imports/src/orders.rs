@@ -9,13 +9,14 @@ mod values;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
+use onsale_api::imports::{ImportKind, ImportReport, RowError};
 use onsale_api::privacy::Person;
+use onsale_core::ids::{OrderId, SaleId, SeatRef};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::TICKETS_MAX;
 use onsale_domain::Sale;
-use onsale_domain::command::PaymentReference;
-use onsale_domain::ids::{OrderId, SaleId, SeatRef};
-use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
-use onsale_domain::price::TICKETS_MAX;
-use onsale_domain::season::SeasonStatus;
+use onsale_domain::administration::import::{ImportedOrder, ImportedTicket, Item, Places, barcode_key};
+use onsale_domain::orders::season_part::SeasonStatus;
 use onsale_prices::Currency;
 use onsale_sheets::Row;
 use onsale_units::message;
@@ -25,8 +26,6 @@ use crate::cells;
 use crate::changes::{Changes, Event, PLACES_MAX, PlannedItem, Seller, single_seat, too_many_error, with_seat_indexes};
 use crate::columns::Columns;
 use crate::file::File;
-use crate::report::{ImportReport, RowError};
-use crate::request::ImportKind;
 use crate::seats::{SeatIndex, Selection};
 
 pub(crate) const BARCODE_MIN: usize = 4;

@@ -3,8 +3,9 @@
 
 use std::collections::HashMap;
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::price::TICKETS_MAX;
+use onsale_api::imports::RowError;
+use onsale_core::ids::SeatRef;
+use onsale_core::price::TICKETS_MAX;
 use onsale_plan::names::SeatRange;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_sheets::Row;
@@ -12,7 +13,6 @@ use onsale_units::message;
 use onsale_units::text::simplify;
 
 use crate::cells::value;
-use crate::report::RowError;
 
 /// Words that label the parts of a seat's name.
 const LABELS: [&str; 12] =

@@ -1,7 +1,7 @@
 //! Encodes chunks of rows, and the metadata that lets a search skip a chunk without decoding it. The encoding is
 //! private to the index, and is versioned by `keys::FORMAT`.
 
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::query::{Kind, Query};

@@ -8,8 +8,8 @@
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 
 use foldhash::quality::RandomState;
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
+use onsale_core::change::{Change, Fact};
+use onsale_core::ids::{HoldId, OrderId, SaleId};
 
 use super::chunk::StoredRow;
 use super::keys;

@@ -7,7 +7,7 @@
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::Bound;
 
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId, SaleId};
 
 use super::archive::damaged;
 use super::chunk::take;

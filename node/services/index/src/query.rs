@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::ids::{BuyerId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 
 use super::row::{Row, RowState};
 

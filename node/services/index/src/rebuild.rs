@@ -6,9 +6,9 @@
 use std::sync::Arc;
 
 use onsale_actors::sale::Bookings;
-use onsale_domain::change::Change;
-use onsale_domain::ids::SaleId;
-use onsale_domain::order::OrderState;
+use onsale_core::change::Change;
+use onsale_core::ids::SaleId;
+use onsale_core::order::OrderState;
 
 use super::chunk::StoredRow;
 use super::row::{Row, RowState};

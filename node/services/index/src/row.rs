@@ -1,6 +1,6 @@
 //! A row of the index, which represents a hold or the order that it became.
 
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId, SaleId};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum RowState {

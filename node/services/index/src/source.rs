@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use async_trait::async_trait;
 use onsale_actors::sale::Bookings;
-use onsale_domain::ids::{Revision, SaleId};
+use onsale_core::ids::{Revision, SaleId};
 
 /// The sales of this node. The returned futures must work without a Tokio runtime.
 #[async_trait]

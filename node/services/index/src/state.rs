@@ -6,7 +6,7 @@
 
 use std::collections::{BTreeMap, HashMap};
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 
 use super::archive::{Archive, damaged};
 use super::chunk::StoredRow;

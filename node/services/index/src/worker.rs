@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use onsale_actors::feed::FeedItem;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::sync::mpsc;
 
 use super::coalesce::{Drain, Outcome};

@@ -3,9 +3,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
+use onsale_api::table::Kind::{Count, Money, Text, Timestamp};
+use onsale_api::table::{Cell, Column, Provenance, Row, Table};
 
-use crate::Kind::{Count, Money, Text, Timestamp};
-use crate::{Cell, Column, EventFacts, Provenance, Row, Table};
+use crate::EventFacts;
 
 /// A column's name, and the function that computes it.
 type Amount = (&'static str, fn(&Revenue) -> i64);

@@ -1,12 +1,12 @@
 //! The columns that an event's questions add to its order list and ticket list.
 
 use onsale_api::privacy::answers::QuestionAnswer;
+use onsale_api::table::{Cell, Column, Kind, Row};
 use onsale_domain::Sale;
-use onsale_domain::answers::{WHOLE_ORDER, position_of};
-use onsale_domain::questions::Question;
+use onsale_domain::event::questions::{Question, WHOLE_ORDER, position_of};
 
+use crate::OrderFacts;
 use crate::lists::List;
-use crate::{Cell, Column, Kind, OrderFacts, Row};
 
 /// One column for each question, and a last one for the answers to questions that were removed.
 pub struct AnswerColumns {

@@ -3,12 +3,11 @@
 use std::io::{self, Write as _};
 
 use onsale_api::reports::Format;
+use onsale_api::table::{Cell, Column, Kind, Provenance, Row, Table, decimal};
 use onsale_api::time_zone::Zone;
 use onsale_units::text::{is_unsafe, safe_json, safe_line};
 
-use crate::table::decimal;
 use crate::xlsx::Workbook;
-use crate::{Cell, Column, Kind, Provenance, Row, Table};
 
 pub struct Export {
     columns: Vec<Column>,
@@ -23,39 +22,37 @@ enum Writer {
     Ndjson,
 }
 
-impl Table {
-    /// Adds the context that the console shows around a report, so that the exported file is self-contained.
-    pub fn prepare_for(&mut self, format: Format) {
-        if format == Format::Xlsx && self.about.report == "settlement" {
-            self.label_settlement();
-        }
-        if self.about.event.is_empty() || self.columns.iter().any(|column| column.name == "starts_at") {
-            return;
-        }
-        let zone = Zone::find(&self.about.zone).unwrap_or_default();
-        let start = zone.parse_time(&self.about.starts_at);
-        let start = start.map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
-        self.columns.extend([Column::new("event", Kind::Text), Column::new("starts_at", Kind::Timestamp)]);
-        for row in &mut self.rows {
-            row.extend([Cell::text(&self.about.event), start.clone()]);
-        }
+/// Adds the context that the console shows around a report, so that the exported file is self-contained.
+pub fn prepare(table: &mut Table, format: Format) {
+    if format == Format::Xlsx && table.about.report == "settlement" {
+        label_settlement(table);
     }
+    if table.about.event.is_empty() || table.columns.iter().any(|column| column.name == "starts_at") {
+        return;
+    }
+    let zone = Zone::find(&table.about.zone).unwrap_or_default();
+    let start = zone.parse_time(&table.about.starts_at);
+    let start = start.map_or(Cell::Empty, |at_ms| Cell::Timestamp(zone.local(at_ms)));
+    table.columns.extend([Column::new("event", Kind::Text), Column::new("starts_at", Kind::Timestamp)]);
+    for row in &mut table.rows {
+        row.extend([Cell::text(&table.about.event), start.clone()]);
+    }
+}
 
-    /// Uses the console's headings, and swaps the account's ID in the first column with its name in the last.
-    fn label_settlement(&mut self) {
-        for column in &mut self.columns {
-            let heading = match &*column.name {
-                "before" => "Opening balance",
-                "returned" => "Refunded",
-                "transferred" => "Paid out",
-                "name" => "Account ID",
-                _ => continue,
-            };
-            column.name = heading.into();
-        }
-        for row in &mut self.rows {
-            row.swap(0, self.columns.len() - 1);
-        }
+/// Uses the console's headings, and swaps the account's ID in the first column with its name in the last.
+fn label_settlement(table: &mut Table) {
+    for column in &mut table.columns {
+        let heading = match &*column.name {
+            "before" => "Opening balance",
+            "returned" => "Refunded",
+            "transferred" => "Paid out",
+            "name" => "Account ID",
+            _ => continue,
+        };
+        column.name = heading.into();
+    }
+    for row in &mut table.rows {
+        row.swap(0, table.columns.len() - 1);
     }
 }
 

@@ -6,20 +6,21 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_api::table::Cell;
 use onsale_api::time_zone::Zone;
-use onsale_domain::check_in::Scan;
-use onsale_domain::ids::{PartnerId, SeatRef};
-use onsale_domain::order::{Order, OrderState};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::PriceWithList;
-use onsale_domain::ticket_numbers::NumberEnding;
-use onsale_domain::vault::Envelope;
-use onsale_domain::waiting_room::VisitorCounts;
-use onsale_domain::{Sale, SectionPlanes, TicketNumber};
+use onsale_core::check_in::Scan;
+use onsale_core::ids::{PartnerId, SeatRef};
+use onsale_core::order::{Order, OrderState};
+use onsale_core::rejection::Rejection;
+use onsale_core::seating::SectionPlanes;
+use onsale_core::ticket::TicketNumber;
+use onsale_core::waiting_room::VisitorCounts;
+use onsale_domain::Sale;
+use onsale_domain::event::PriceWithList;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
+use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::Decryptor;
 use onsale_proto::channel::v1::SeatMap;
-
-use crate::Cell;
 
 /// A snapshot of an event, taken when a report starts.
 #[derive(Clone, Default)]
@@ -164,7 +165,7 @@ pub fn section_counts(sale: &Sale) -> Vec<[u32; 4]> {
     }
     // The rest of a closed or cancelled section is not available.
     for (section, [total, held, blocked, sold]) in (0..=u16::MAX).zip(&mut counts) {
-        if sale.section_status(section) != onsale_domain::plan::SectionStatus::Open {
+        if sale.section_status(section) != onsale_domain::event::sections::SectionStatus::Open {
             *blocked = total.saturating_sub(*held + *sold);
         }
     }

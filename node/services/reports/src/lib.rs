@@ -11,10 +11,7 @@ pub mod lists;
 pub mod order_search;
 pub mod promo_codes;
 pub mod revenue;
-mod table;
 pub mod tallies;
 mod xlsx;
 
 pub use self::facts::{EventFacts, OrderFacts, section_counts};
-pub use self::table::decimal;
-pub use self::table::{Cell, Column, Kind, Provenance, Row, Table, Totals};

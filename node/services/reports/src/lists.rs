@@ -2,15 +2,16 @@
 //!
 //! A `kind` is the index of a ticket type.
 
+use onsale_api::table::Kind::{Count, Money, Text, Timestamp};
+use onsale_api::table::{Cell, Column, Row};
 use onsale_api::text::{id_text, key_text};
-use onsale_domain::price::PricedTicket;
-use onsale_domain::sale::PriceWithList;
+use onsale_core::price::PricedTicket;
+use onsale_domain::event::PriceWithList;
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_tickets::TicketId;
 
-use crate::Kind::{Count, Money, Text, Timestamp};
-use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+use crate::{EventFacts, OrderFacts};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum List {

@@ -6,10 +6,11 @@ use std::sync::Arc;
 
 use onsale_api::reports::Filter;
 use onsale_api::requests::parse_partner_key;
-use onsale_domain::after_sale::TicketIndexKey;
-use onsale_domain::order::Order;
-use onsale_domain::vault::Tags;
-use onsale_domain::{Sale, TicketNumber};
+use onsale_core::order::Order;
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::Sale;
+use onsale_domain::orders::TicketIndexKey;
+use onsale_domain::orders::vault::Tags;
 use onsale_engine::privacy::{MasterKeys, PersonSearch};
 use onsale_plan::names::SeatRange;
 use onsale_proto::channel::v1::SeatMap;
@@ -52,7 +53,7 @@ impl OrderSearch {
             .find_map(|id| sale.tickets_indexed_under(TicketIndexKey::medium(&id), TicketNumber::default()).next());
         let tickets = by_medium
             .into_iter()
-            .chain(sale.imported_ticket(onsale_domain::import::barcode_key(text)))
+            .chain(sale.imported_ticket(onsale_domain::administration::import::barcode_key(text)))
             .chain(sale.read_season_code(text).map(|(number, _)| number))
             .chain(TicketId::find_any(sale, event_id, text))
             .chain(decoded.map(|code| code.ticket.number));

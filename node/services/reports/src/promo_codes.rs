@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_api::promo_codes::display;
-use onsale_domain::ids::SaleId;
-use onsale_domain::order::OrderState;
-use onsale_domain::organiser::offers::GetAllowance;
-use onsale_domain::promo_codes::{AddedCodes, Target, TargetKind};
-use onsale_domain::shared_codes::{Allowance, Counter};
-use onsale_domain::{PriceList, Sale};
-
-use crate::{Cell, Column, Kind, Row};
+use onsale_api::table::{Cell, Column, Kind, Row};
+use onsale_core::ids::SaleId;
+use onsale_core::order::OrderState;
+use onsale_core::orders::PriceList;
+use onsale_core::promo_codes::shared::{Allowance, Counter};
+use onsale_core::promo_codes::{AddedCodes, Target, TargetKind};
+use onsale_domain::Sale;
+use onsale_domain::promotions::shared_codes::offers::GetAllowance;
 
 pub const COLUMNS: [Column; 10] = [
     Column::new("code", Kind::Text),

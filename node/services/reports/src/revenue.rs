@@ -6,9 +6,9 @@ use std::ops::{Range, RangeInclusive};
 use onsale_api::accounting::{DailyRevenue, Revenue, RevenueDay};
 use onsale_api::ledger::currency_name;
 use onsale_api::time_zone::Zone;
+use onsale_core::orders::payments::Currency;
 use onsale_domain::Sale;
-use onsale_domain::ledger::Currency;
-use onsale_domain::sale::{RevenueItem, RevenueLine};
+use onsale_domain::money::{RevenueItem, RevenueLine};
 
 const DAY_MS: i64 = 86_400_000;
 

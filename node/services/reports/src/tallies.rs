@@ -10,13 +10,13 @@ mod places;
 use std::collections::BTreeMap;
 
 use onsale_api::reports::Step;
-use onsale_domain::ids::PartnerId;
-
-use crate::Kind::{Count, Money, Share, Text, Timestamp};
-use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+use onsale_api::table::Kind::{Count, Money, Share, Text, Timestamp};
+use onsale_api::table::{Cell, Column, Row};
+use onsale_core::ids::PartnerId;
 
 pub use self::people::{Entries, Funnel, ReturningBuyers};
 pub use self::places::{HeatMap, Prices, Sections};
+use crate::{EventFacts, OrderFacts};
 
 const MINUTE_MS: i64 = 60_000;
 const HOUR_MS: i64 = 60 * MINUTE_MS;

@@ -6,11 +6,9 @@ use std::fmt::Write as _;
 use std::io::{self, Write};
 use std::sync::{Arc, Mutex, PoisonError};
 
+use onsale_api::table::{Cell, Column, Kind, Provenance, Row, Totals, decimal};
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, ZipWriter};
-
-use crate::table::decimal;
-use crate::{Cell, Column, Kind, Provenance, Row, Totals};
 
 /// The data rows per sheet: the limit of 1,048,576, less the heading, an empty row and the totals.
 const SHEET_ROWS: u64 = if cfg!(test) { 2 } else { 1_048_573 };

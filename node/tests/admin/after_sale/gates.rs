@@ -3,8 +3,8 @@
 //! `redeem` scans a ticket, and returns the reason for refusing it, or "" if it is admitted. The number `2-4` is ticket
 //! 4 of order 2. A *lease* assigns seats to a box office, which can then sell them offline.
 
-use onsale_domain::ids::OrderId;
-use onsale_domain::ticket_numbers::NumberEnding;
+use onsale_core::ids::OrderId;
+use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_tickets::TicketId;
 use onsale_tools::local::api::Api;
 use serde_json::json;

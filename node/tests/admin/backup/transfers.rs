@@ -23,7 +23,7 @@ fn later_bookings_and_corrected_addresses_come_back() {
         idempotency_key: id(),
         hold_id: node.hold(best_hold(event, 1)).hold_id,
         order_id: id(),
-        provider: onsale_domain::Payment::BANK_TRANSFER.into(),
+        provider: onsale_core::orders::Payment::BANK_TRANSFER.into(),
         contact: Some(Box::new(pb::Contact { mail: "stranger@buyer.example".into(), ..Default::default() })),
         ..Default::default()
     };

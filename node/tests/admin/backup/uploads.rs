@@ -11,7 +11,7 @@ fn uploads_and_profiles_are_restored() {
     std::fs::write(&logo, &picture).unwrap();
     // One more chunk of pixels, before the last chunk, makes it as large as an upload can be.
     let end = picture.split_off(picture.len() - 12);
-    let length = onsale_cluster::map::Uploads::FILE_BYTES_MAX - picture.len() - 24;
+    let length = onsale_map::Uploads::FILE_BYTES_MAX - picture.len() - 24;
     picture.extend([(length as u32).to_be_bytes().as_slice(), b"IDAT", &vec![7; length + 4], &end].concat());
     std::fs::write(&poster, &picture).unwrap();
     let config = backup_config(&backup);
@@ -53,7 +53,7 @@ fn encrypted_backup_repairs_pictures_and_restores_a_deleted_one() {
     let node_file = local.directory().join("node-1.toml");
     let check = |command| onsale(&[command, "--config", path_str(&node_file)]);
     ctl(&local, &["profile", "set", "--logo", path_str(&logo)]).unwrap();
-    let id = onsale_cluster::uploads::id_of("", &picture);
+    let id = onsale_map::pictures::id_of("", &picture);
     until_backed_up(&config);
     let object = backup.join("uploads").join(&id);
     assert!(!std::fs::read(&object).unwrap().windows(4).any(|it| it == b"IHDR"));

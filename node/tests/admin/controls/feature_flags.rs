@@ -4,7 +4,7 @@
 use std::cell::RefCell;
 
 use onsale_auth::challenge::ProofOfWork;
-use onsale_domain::ids::VisitorId;
+use onsale_core::ids::VisitorId;
 
 use super::*;
 use crate::admin::matrix::fixture::now_ms;

@@ -113,8 +113,7 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
     assert_eq!(get(&event).json()["seats"]["sold"], 2);
     assert_eq!(get("/v1/events").json()["events"].as_array().unwrap().len(), 3);
     assert_eq!(get(&format!("/v1/live?topics=event:{uninvited}")).status, 404);
-    for (method, pattern, _) in onsale_http::policies() {
-        let method: &'static str = method.leak();
+    for (method, pattern, _) in super::routes::policies() {
         let short = pattern.replace("/v1/events/{event_id}", "E").replace("E/orders/{order_id}", "O");
         let name = format!("{method} {short}");
         let status = |event: u64| {
@@ -141,7 +140,7 @@ fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {
             assert_eq!(status(uninvited), 404, "{name}");
         }
     }
-    for method in onsale_proto::ALL_PARTNER_METHODS {
+    for method in onsale_proto::PARTNER_METHODS {
         let result = node.rpc::<(), ()>(Some(&format!("Bearer {agent}")), method.label, ());
         assert_eq!(result.unwrap_err().code(), tonic::Code::Unauthenticated, "{}", method.label);
     }

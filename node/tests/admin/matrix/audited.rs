@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use onsale_audit::line::Line;
+use onsale_api::audit::line::Line;
+use onsale_api::operation::Recording;
 use onsale_audit::verify::verify;
-use onsale_http::{Recording, policies};
 
 use super::fixture::TestNode;
 use super::{DONE, authorised_result};
@@ -30,8 +30,8 @@ pub fn assert_all_recorded(node: &TestNode) {
     let succeeded = changes.filter(|change| change.outcome == "done");
     let recorded: BTreeSet<String> = succeeded.map(|change| change.route).collect();
     // `Recording::Quiet` marks the routes that are exempt from auditing.
-    let routes = policies().into_iter();
-    let audited = routes.filter(|(method, path, policy)| Recording::of(method, path, *policy) != Recording::Quiet);
+    let routes = super::routes::policies().into_iter();
+    let audited = routes.filter(|(method, _, policy)| policy.recording_of(method) != Recording::Quiet);
     let missing: Vec<String> = audited
         .map(|(method, path, _)| format!("{method} {path}"))
         .filter(|route| authorised_result(route) == DONE && !recorded.contains(route))

@@ -202,7 +202,7 @@ impl TestNode {
         Q: prost::Message + 'static,
         A: prost::Message + Default + 'static,
     {
-        let method = onsale_proto::ALL_PARTNER_METHODS.into_iter().find(|method| method.label == label);
+        let method = onsale_proto::PARTNER_METHODS.into_iter().find(|method| method.label == label);
         let method = method.unwrap();
         let mut request = Request::new(message);
         if let Some(auth) = auth {
@@ -262,7 +262,7 @@ impl TestNode {
             idempotency_key: id(),
             hold_id: self.hold(best_hold(event_id, 1)).hold_id,
             order_id: id(),
-            provider: onsale_domain::Payment::BANK_TRANSFER.into(),
+            provider: onsale_core::orders::Payment::BANK_TRANSFER.into(),
             ..Default::default()
         };
         let order = id_text(&payment.order_id);

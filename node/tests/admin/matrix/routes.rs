@@ -1,10 +1,10 @@
 //! The HTTP routes as rows of the permission matrix, each with a sample request that succeeds.
 
 use onsale_actors::codec::snapshot;
+use onsale_api::operation::Policy;
 use onsale_backup::reapply::Recording;
-use onsale_http::Policy;
+use onsale_log::v1::SaleSnapshot;
 use onsale_mocks::smtp::Smtp;
-use onsale_proto::log::v1::SaleSnapshot;
 use prost::Message as _;
 use serde_json::{Value, json};
 
@@ -29,9 +29,17 @@ struct Route {
     policy: Policy,
 }
 
-pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let route = |(method, path, policy): (String, _, _)| Route { method: method.leak(), path, policy };
-    let mut routes: Vec<_> = onsale_http::policies().into_iter().map(route).collect();
+/// Returns the method, path and policy of each operation that needs a key, in the order of their paths.
+pub fn policies() -> Vec<(&'static str, &'static str, Policy)> {
+    let guarded = onsale_api::operations::all().filter_map(|(_, it)| Some((it.method, it.path, it.policy?)));
+    let mut policies = Vec::from_iter(guarded);
+    policies.sort_by_key(|(_, path, _)| *path);
+    policies
+}
+
+pub(super) fn rows() -> impl Iterator<Item = Box<dyn Row>> {
+    let route = |(method, path, policy)| Route { method, path, policy };
+    let mut routes: Vec<_> = policies().into_iter().map(route).collect();
     // Node routes run late, because nodes that are added but never start would block an upgrade.
     routes.sort_by_key(|route| {
         let is_about_nodes = route.path.starts_with("/v1/nodes");
@@ -51,7 +59,7 @@ impl Row for Route {
         // Every sample's resources belong to `OPERA`.
         let is_foreign = credential.organiser == Some(CIRCUS);
         // A route that is not scoped to an event or an organiser is closed to keys that are bound to one organiser.
-        let is_for_cluster = !names_event && !self.policy.knows_organisers;
+        let is_for_cluster = !names_event && !self.policy.is_organiser_scoped;
         if credential.role.is_none() {
             return Some("401 UNAUTHENTICATED");
         } else if is_foreign && names_event {

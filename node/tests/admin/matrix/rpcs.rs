@@ -18,7 +18,7 @@ struct Rpc {
 }
 
 pub fn rows() -> impl Iterator<Item = Box<dyn Row>> {
-    let rpcs = onsale_proto::ALL_PARTNER_METHODS.into_iter().zip(POLICIES);
+    let rpcs = onsale_proto::PARTNER_METHODS.into_iter().zip(POLICIES);
     rpcs.map(|(method, policy)| Box::new(Rpc { method, policy }) as _)
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use onsale_api::problem::Problem;
 use onsale_api::rejection::{name, retry_name};
-use onsale_domain::rejection::{Packed, Rejection};
+use onsale_core::rejection::{Packed, Rejection};
 use onsale_grpc::status;
 use onsale_proto::channel::v1::FailureReason;
 use tonic::Status;

@@ -4,8 +4,9 @@
 use std::collections::BTreeSet;
 use std::fmt;
 
-use onsale_cluster::level::{self, Level};
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_map::level;
+use onsale_map::level::Level;
 use serde_json::Value;
 
 /// The recorded queries about those orders of release 0.2 that were partly refunded, exchanged or resold.

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 use std::time::Duration;
 
-use onsale_proto::log::v1::{PricesChapter, SaleSnapshot};
+use onsale_log::v1::{PricesChapter, SaleSnapshot};
 use prost::Message as _;
 use tokio::time::{Instant, sleep};
 

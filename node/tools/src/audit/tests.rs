@@ -3,7 +3,7 @@
 //! In the sample venue, section 0 has 16 seats, and section 1 has five standing places.
 
 use bytes::Bytes;
-use onsale_proto::log::v1::{FrozenSale, SaleContents, SaleSnapshot, SectionPlanes};
+use onsale_log::v1::{FrozenSale, SaleContents, SaleSnapshot, SectionPlanes};
 use prost::Message as _;
 
 use super::dump::DumpError;

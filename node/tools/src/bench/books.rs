@@ -124,7 +124,7 @@ async fn start_transfers(local: &LocalCluster, orders: u32, contact: Option<&Con
         let request = StartPaymentRequest {
             event_id,
             hold_id: held.hold_id,
-            provider: onsale_domain::Payment::BANK_TRANSFER.into(),
+            provider: onsale_core::orders::Payment::BANK_TRANSFER.into(),
             contact: contact.cloned().map(Box::new),
             ..Default::default()
         };

@@ -8,12 +8,12 @@ use std::time::Instant;
 
 use anyhow::{Context as _, ensure};
 use futures::{StreamExt as _, TryStreamExt as _};
+use onsale_core::digest::hash_key;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::hash_key;
 use onsale_domain::command::Request;
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::organiser::customers::{BLOCK_BITS, Block, Mirror, updates};
-use onsale_domain::outcome::Outcome;
+use onsale_domain::customers::{BLOCK_BITS, Block, Mirror, updates};
 use serde_json::json;
 
 use super::Args;

@@ -5,7 +5,7 @@
 use std::ops::Range;
 
 use clap::value_parser;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -6,8 +6,8 @@ use std::collections::HashMap;
 use std::time::Duration;
 
 use onsale_auth::risk::{JoinAttempt, RiskScorer as _, Rules, Verdict};
-use onsale_domain::ids::{SaleId, VisitorId};
-use onsale_domain::waiting_room::options::SLOW_CLASS;
+use onsale_core::ids::{SaleId, VisitorId};
+use onsale_core::waiting_room::options::SLOW_CLASS;
 use onsale_shop::Screening;
 use tokio::time::Instant;
 

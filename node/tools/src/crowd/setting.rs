@@ -3,9 +3,9 @@
 //! A *lane* is a separate queue of the waiting room, which a visitor's *class* selects. A *pass* lets an admitted
 //! visitor buy.
 
-use onsale_api::operation::NewRoom;
+use onsale_api::call::NewRoom;
 use onsale_api::requests::EnableQueue;
-use onsale_domain::waiting_room::options::HIGH_DEMAND_TICKETS;
+use onsale_core::waiting_room::options::HIGH_DEMAND_TICKETS;
 use serde_json::json;
 
 /// The class that a partner gives to customers who have been to an event before.

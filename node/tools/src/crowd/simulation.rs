@@ -9,19 +9,22 @@ use std::collections::{BinaryHeap, VecDeque};
 use std::sync::Arc;
 
 use anyhow::{Context as _, ensure};
-use onsale_api::operation::NewRoom;
-use onsale_domain::buyer_limits::BuyerCheck;
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::vault::{Envelope, Tags};
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::waiting_room::options::SLOW_CLASS;
-use onsale_domain::waiting_room::pace::{AdmissionPacer, LoadSample};
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{QueueState, WaitingRoom};
-use onsale_domain::{Feature, Sale};
+use onsale_api::call::NewRoom;
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, VisitorId};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_core::waiting_room::options::SLOW_CLASS;
+use onsale_core::waiting_room::pace::{AdmissionPacer, LoadSample};
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{QueueState, WaitingRoom};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::holds::buyer_limits::BuyerCheck;
+use onsale_domain::orders::vault::{Envelope, Tags};
 
 use super::people::{Crowd, Entrant, Kind, LOBBY_MS};
 use super::screening::{Admission, Entrance};
@@ -139,7 +142,7 @@ pub fn run(crowd: &Crowd, setting: &Setting, tactic: Tactic, seed: u64, tally: &
     } else {
         sim.rush();
     }
-    let violations = onsale_domain::invariants::check(&sim.sale);
+    let violations = onsale_domain::sale::invariants::check(&sim.sale);
     ensure!(violations.is_empty(), "the sale violates its invariants: {violations:?}");
     sim.tally.runs += 1;
     sim.tally.selling_ms += sim.last_order_ms - OPEN_AT_MS;

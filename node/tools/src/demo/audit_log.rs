@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use onsale_audit::export::SignedCheckpoint;
+use onsale_api::audit::SignedCheckpoint;
 use onsale_audit::verify::Verdict;
 
 use crate::local::api::Api;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use onsale_audit::export::SignedCheckpoint;
+use onsale_api::audit::SignedCheckpoint;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::time::Instant;

@@ -11,8 +11,8 @@ use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use futures::{StreamExt as _, TryStreamExt as _, stream};
+use onsale_api::queue_evidence::{Content, Evidence, Visitor};
 use onsale_api::requests::EnableQueue;
-use onsale_audit::waiting_room::{Content, Evidence, Visitor};
 use onsale_proto::channel::v1::{Place, VisitorPhase};
 use tokio::sync::mpsc;
 use tokio::time::Instant;
@@ -207,7 +207,7 @@ pub async fn audit(event: u64, file: &[u8], crowds: &[Crowd]) -> anyhow::Result<
         out_of_order: count_overtakers(visitors),
         join_lost: lost.max(listed.len().abs_diff(joined)) as u64,
         passes_spent_twice: 0,
-        is_verified: Evidence::verify(file, None).is_ok(),
+        is_verified: onsale_audit::waiting_room::verify(file, None).is_ok(),
     })
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use onsale_domain::rejection::{Packed, Rejection};
+use onsale_core::rejection::{Packed, Rejection};
 use onsale_proto::channel::v1::{PassFault, RejectionReason};
 
 use super::call::Rejected;

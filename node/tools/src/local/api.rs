@@ -4,11 +4,12 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, bail};
+use onsale_api::audit::SignedCheckpoint;
 use onsale_api::requests::{Ceiling, EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose};
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
-use onsale_audit::export::{self, SignedCheckpoint};
-use onsale_cluster::level;
+use onsale_audit::export;
+use onsale_map::level;
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 use ureq::Agent;

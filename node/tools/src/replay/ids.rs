@@ -2,8 +2,8 @@
 //!
 //! `Command::Service` wraps further commands, such as refunds, exchanges and season tickets.
 
+use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
 
 /// Returns the existing hold that a command refers to.
 pub fn hold_of(command: &Command<'_>) -> Option<HoldId> {

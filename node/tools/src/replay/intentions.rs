@@ -4,7 +4,7 @@
 //! Times are relative to one of three origins. Operators act and visitors arrive at fixed times. A visitor requests
 //! seats at a fixed delay after admission. Every later step has a fixed delay after its hold.
 
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, PartnerId};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, PartnerId};
 
 #[derive(Default)]
 pub struct Intentions {

@@ -10,12 +10,13 @@ use bytes::Bytes;
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_actors::codec::{document, rules, snapshot, venue};
-use onsale_cluster::level::{self, Level};
+use onsale_core::rejection::Phase;
+use onsale_core::venue::Venue;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::rejection::Phase;
-use onsale_domain::venue::Venue;
-use onsale_proto::log::v1 as pb;
+use onsale_log::v1 as pb;
+use onsale_map::level;
+use onsale_map::level::Level;
 use prost::Message as _;
 
 pub struct SaleLog {

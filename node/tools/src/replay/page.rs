@@ -5,7 +5,7 @@ mod curves;
 mod seat_map;
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
-use onsale_domain::venue::Venue;
+use onsale_core::venue::Venue;
 
 use super::study::Study;
 use super::table::{self, column_label};

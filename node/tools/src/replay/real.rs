@@ -9,12 +9,14 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 
 use anyhow::ensure;
 use onsale_actors::codec::command::Scratch;
+use onsale_core::change::Change;
+use onsale_core::hold_request::PlaceHold;
+use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
-use onsale_domain::command::{Command, PlaceHold, Request, Retry, Service, SetRoom};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::Rejection;
+use onsale_domain::command::{Command, Request, Retry, Service};
+use onsale_domain::holds::room::SetRoom;
 
 use super::ids::{expire_holds, hold_of, order_of};
 use super::intentions::{Action, Grant, Intentions, LogTime, Person, Purchase, Shortage, Step};
@@ -354,7 +356,7 @@ fn pins_season(sale: &Sale, service: &Service) -> bool {
     let mut transactions = sale.protocol().transactions();
     matches!(service, Service::PinSeason { .. })
         || matches!(service, Service::DeliverMessages { .. })
-            && transactions.any(|(_, it)| onsale_domain::season::round::Round::of(it).is_some())
+            && transactions.any(|(_, it)| onsale_domain::packages::seasons::round::Round::of(it).is_some())
 }
 
 fn is_season(service: &Service) -> bool {

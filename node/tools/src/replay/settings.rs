@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use anyhow::{Context as _, anyhow, bail, ensure};
 use onsale_api::price_list;
-use onsale_domain::PriceList;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_core::ids::ChannelId;
+use onsale_core::orders::PriceList;
+use onsale_core::rules::{ChannelRules, SaleRules};
 
 use super::formatting::{count, duration, format_count, printable, short_list};
 use super::real::RealSale;

@@ -8,9 +8,9 @@ use bytes::Bytes;
 use onsale_actors::{SaleMachines, Sales};
 use onsale_backup::{Leaderless, idle_sales};
 use onsale_cluster::machine::{Committed, Machine, Machines as _};
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
+use onsale_map::GroupId;
 use tokio::runtime::Runtime;
 
 use super::log::FROZEN;

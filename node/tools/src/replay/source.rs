@@ -10,8 +10,7 @@ use std::path::Path;
 use anyhow::{Context as _, bail, ensure};
 use bytes::Bytes;
 use onsale_backup::{Backup, Item, Store};
-use onsale_cluster::map::{Map, SaleEntry};
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_map::{GroupId, Map, ROOT_GROUP, SaleEntry};
 use serde::Serialize;
 
 use super::formatting::{printable, short_list};

@@ -5,12 +5,12 @@
 
 use std::collections::{BTreeMap, HashMap, HashSet};
 
+use onsale_core::change::{Change, Fact};
+use onsale_core::ids::{ChannelId, HoldId};
+use onsale_core::order::OrderState;
+use onsale_core::outcome::{Outcome, SeatRun};
+use onsale_core::rejection::{Phase, Rejection};
 use onsale_domain::Sale;
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::ids::{ChannelId, HoldId};
-use onsale_domain::order::OrderState;
-use onsale_domain::outcome::{Outcome, SeatRun};
-use onsale_domain::rejection::{Phase, Rejection};
 use serde::Serialize;
 
 /// The result of the real sale or of one scenario. It identifies no buyer, hold or order.

@@ -13,13 +13,13 @@ use std::collections::BTreeSet;
 
 use anyhow::{bail, ensure};
 use onsale_actors::codec::command::Scratch;
+use onsale_core::change::Change;
+use onsale_core::ids::IdempotencyKey;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::{Phase, Rejection};
+use onsale_core::waiting_room::WaitingRoom;
 use onsale_domain::Sale;
-use onsale_domain::change::Change;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::rejection::{Phase, Rejection};
-use onsale_domain::waiting_room::WaitingRoom;
 use serde::Serialize;
 
 use self::admission::Admitter;
@@ -136,7 +136,7 @@ pub fn play(inputs: &Inputs<'_>, settings: &Settings, admission: Admission<'_>) 
     if sim.sale.phase() != Phase::Open || sim.sale.room().is_some_and(WaitingRoom::is_paused) {
         sim.guesses.free_when_stopped = sim.sale.available_admissions();
     }
-    let violation = onsale_domain::invariants::check_cheap(&sim.sale);
+    let violation = onsale_domain::sale::invariants::check_cheap(&sim.sale);
     ensure!(violation.is_none(), "the sale violates its invariants: {violation:?}");
     Ok(SimOutput { result: sim.tally.finish(&sim.sale), guesses: sim.guesses, availability: sim.admitter.availability })
 }

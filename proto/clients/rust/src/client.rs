@@ -60,7 +60,7 @@ impl Client {
     /// call this again with your position.
     pub async fn watch<R: Rpc>(&self, request: R) -> Result<Stream<R::Response>, Error> {
         let mut request = Bytes::from(request.encode_to_vec());
-        if onsale_proto::ALL_PARTNER_METHODS[R::METHOD].is_stream
+        if onsale_proto::PARTNER_METHODS[R::METHOD].is_stream
             && let Reply::Stream(responses, node) = self.run(R::METHOD, &mut request).await?
         {
             return Ok(self.responses(R::METHOD, *responses, node));

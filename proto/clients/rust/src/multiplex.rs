@@ -169,7 +169,7 @@ impl StreamTask {
         let queued = std::iter::once(first).chain(std::iter::from_fn(|| queue.try_recv().ok()));
         // No call is sent after its caller has left for another node.
         for queued in queued.filter(|it| !it.caller.is_closed()) {
-            let method = &onsale_proto::ALL_PARTNER_METHODS[queued.method];
+            let method = &onsale_proto::PARTNER_METHODS[queued.method];
             if let Some(on_attempt) = &self.transport.on_attempt {
                 on_attempt(method.label);
             }

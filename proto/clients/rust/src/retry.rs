@@ -1,7 +1,8 @@
 //! Repeats the attempts of a call until one has a definite result or the time is up. All kinds of call share this loop.
 
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU64, Ordering::Relaxed};
+use std::sync::atomic::AtomicU64;
+use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -227,7 +228,7 @@ impl Retrier {
             let attempt = multiplexer.call(&node.transport, method, message, until, learn);
             return Box::pin(attempt).await.map(Reply::Unary);
         }
-        if onsale_proto::ALL_PARTNER_METHODS[method].is_stream {
+        if onsale_proto::PARTNER_METHODS[method].is_stream {
             let opening = node.transport.open(method, tonic::Request::new(Requests::one(message)), until);
             return Ok(Reply::Stream(Box::new(opening.await?), choice));
         }
@@ -293,7 +294,7 @@ fn settles(method: usize, failure: &Failure) -> bool {
 }
 
 pub fn is_read(method: usize) -> bool {
-    let verb = onsale_proto::ALL_PARTNER_METHODS[method].label.split('_').next();
+    let verb = onsale_proto::PARTNER_METHODS[method].label.split('_').next();
     matches!(
         verb.unwrap_or_default(),
         "check"

@@ -63,7 +63,7 @@ impl Transport {
     }
 
     async fn send(&self, method: usize, mut request: Request<Requests>) -> Attempt<Streaming<Bytes>> {
-        let method = &onsale_proto::ALL_PARTNER_METHODS[method];
+        let method = &onsale_proto::PARTNER_METHODS[method];
         if let Some(on_attempt) = &self.on_attempt {
             on_attempt(method.label);
         }

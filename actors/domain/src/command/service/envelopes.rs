@@ -2,10 +2,9 @@
 
 use std::sync::Arc;
 
-use super::Service;
-use crate::command::CommandKind;
-use crate::till::Tender;
-use crate::vault::Envelope;
+use crate::command::{CommandKind, Service};
+use crate::orders::till::Tender;
+use crate::orders::vault::Envelope;
 
 impl Service {
     /// Returns the personal data that the command carries.
@@ -83,6 +82,6 @@ impl Service {
         for envelope in envelopes {
             *envelope = Arc::new(envelope.for_request_hash());
         }
-        Some(crate::stored::Stored::to_bytes(&canonical))
+        Some(onsale_core::stored::Stored::to_bytes(&canonical))
     }
 }

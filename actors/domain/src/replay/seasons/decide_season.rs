@@ -1,11 +1,12 @@
 //! `DecideSeason`: commits a round in the first event if no event has refused, and aborts it otherwise.
 
-use crate::change::Change;
-use crate::ids::OrderId;
-use crate::outcome::SeatRuns;
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+
+use crate::protocol::Refusal;
 use crate::sale::Sale;
-use crate::season::Refusal;
 
 impl Sale {
     pub(crate) fn decide_season(

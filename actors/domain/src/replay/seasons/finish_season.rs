@@ -1,9 +1,10 @@
 //! `FinishSeason`: ends a round, once all events have applied the decision.
 
-use crate::change::Change;
-use crate::ids::OrderId;
-use crate::outcome::SeatRuns;
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+
 use crate::sale::Sale;
 
 impl Sale {

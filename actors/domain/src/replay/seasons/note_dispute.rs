@@ -1,9 +1,10 @@
 //! `NoteDispute`: what `Message::SeasonDispute` does, as a command.
 
-use crate::ids::{OrderId, SaleId};
-use crate::outcome::SeatRuns;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::outcome::SeatRuns;
+
+use crate::orders::season_part::DisputeStatus;
 use crate::sale::Sale;
-use crate::season::DisputeStatus;
 
 impl Sale {
     pub(crate) fn apply_note_dispute(&mut self, order: OrderId, first: SaleId, status: DisputeStatus) -> SeatRuns {

@@ -1,9 +1,10 @@
 //! `NoteShare`: records that a season ticket's first event, which holds the payment, has executed this event's
 //! `RefundShare`. `left` is the part of this event's share that remains unrefunded.
 
-use crate::ids::OrderId;
-use crate::outcome::SeatRuns;
-use crate::rejection::Rejection;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+
 use crate::sale::Sale;
 
 impl Sale {

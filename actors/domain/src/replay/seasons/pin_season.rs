@@ -5,13 +5,14 @@
 //! A season ticket's `standing` says whether it is unsold, sold or cancelled. A *round* is one attempt to buy or cancel
 //! it, and rounds after `PURCHASE_ROUND` are cancellations.
 
-use crate::change::Change;
-use crate::ids::{OrderId, SaleId};
-use crate::orders::Money;
-use crate::outcome::{SeatRun, SeatRuns};
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection;
+
+use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
 use crate::sale::Sale;
-use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
 
 impl Sale {
     /// In a purchase, `seats` are those of the first event's hold. `paid` names this event and the money that a provider

@@ -1,7 +1,8 @@
 //! `RefundShare`: what `Message::SeasonShares` does, as a command.
 
-use crate::ids::{OrderId, SaleId};
-use crate::outcome::SeatRuns;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::outcome::SeatRuns;
+
 use crate::sale::Sale;
 
 impl Sale {

@@ -3,18 +3,19 @@
 //! An aborted round is recorded even if nothing is pinned. Its `PinSeason` may still be in flight, and nothing would
 //! ever release that pin.
 //!
-//! A cancellation needs no pin if the season ticket's payment is gone: see `season::money`.
+//! A cancellation needs no pin if the season ticket's payment is gone: see `packages::seasons::money`.
 //!
 //! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
 //! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
 //! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
 
-use crate::change::Change;
-use crate::ids::OrderId;
-use crate::outcome::SeatRuns;
-use crate::rejection::Rejection;
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+
+use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 use crate::sale::Sale;
-use crate::season::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 
 impl Sale {
     pub(crate) fn settle_season(

@@ -7,12 +7,15 @@
 //! cancellation as a *round* of two-phase commit, in which each part is *pinned* (prepared) until the decision.
 //! `Season::kept` lists each event's unrefunded share of the payment, and is set only in the first event.
 
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::rejection::Rejection;
+
 use crate::command::Service;
-use crate::ids::{OrderId, SaleId};
-use crate::orders::Money;
-use crate::rejection::Rejection;
+use crate::orders::season_part::{PURCHASE_ROUND, Season, Share, Stage};
+use crate::packages::seasons::StepReply;
+use crate::protocol::Refusal;
 use crate::sale::Sale;
-use crate::season::{PURCHASE_ROUND, Refusal, Season, Share, Stage, StepReply};
 
 /// A round is aborted if an event has not replied within this time.
 pub const DECIDE_WITHIN_MS: u64 = 30_000;

@@ -1,8 +1,8 @@
 //! The reference model of a plan revision: it copies the state of each place into the new venue.
 
-use onsale_domain::outcome::Outcome;
-use onsale_domain::plan::PlanRevision;
-use onsale_domain::rejection::Rejection;
+use onsale_core::outcome::Outcome;
+use onsale_core::rejection::Rejection;
+use onsale_domain::administration::plan::PlanRevision;
 
 use super::Reference;
 use crate::model::seating::{self, Section, State};

@@ -6,12 +6,12 @@ mod orphans;
 mod seasons;
 mod sources;
 
-use onsale_domain::check_in::Scan;
+use onsale_core::check_in::Scan;
+use onsale_core::orders::{Dispute, DisputeStage};
 use onsale_domain::command::Command;
-use onsale_domain::exchange::Exchange;
-use onsale_domain::ledger::Account;
+use onsale_domain::exchanges::between_events::Exchange;
+use onsale_domain::money::ledger::Account;
 use onsale_domain::protocol::{DECIDE_WITHIN_MS, Finding};
-use onsale_domain::{Dispute, DisputeStage};
 
 use super::*;
 

@@ -2,8 +2,8 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::organiser::customers::consents::{GetConsents, HISTORY_MAX, ListSubscribers, Reach, Source};
-use onsale_domain::organiser::customers::tags::{Buyers, CountCustomers, Segment, TAGS_MAX, Tag, TagChange};
+use onsale_domain::customers::consents::{GetConsents, HISTORY_MAX, ListSubscribers, Reach, Source};
+use onsale_domain::customers::tags::{Buyers, CountCustomers, Segment, TAGS_MAX, Tag, TagChange};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

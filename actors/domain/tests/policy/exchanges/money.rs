@@ -6,8 +6,8 @@
 //! `open` creates a sale whose sections 0, 1 and 2 cost 10,000, 20,000 and 4,000 cents. The `exchange_by_*` helpers
 //! take an order, a ticket's index in it, and the new section. `spent` is what buyers have paid, net of refunds.
 
-use onsale_domain::promo_codes::CodeState;
-use onsale_domain::{Dispute, DisputeStage};
+use onsale_core::orders::{Dispute, DisputeStage};
+use onsale_core::promo_codes::CodeState;
 
 use super::*;
 

@@ -5,9 +5,9 @@
 //! is due to an order's card. Amounts are in cents. `Shop` is the fixture: `buy` takes a quantity and a promo code,
 //! `hold` takes a section before those, and `run` applies a command that must succeed.
 
-use onsale_domain::command::DealQuote;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::policy::TransferPolicy;
+use onsale_core::ids::ChannelId;
+use onsale_domain::event::policy::TransferPolicy;
+use onsale_domain::exchanges::make_deal::DealQuote;
 
 use super::*;
 use crate::policy::shop::PRICES;

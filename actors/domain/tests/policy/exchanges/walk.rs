@@ -5,7 +5,7 @@
 //! by staff, regardless of the policy. A *premium* is the part of a resale price above face value. Amounts are in
 //! cents.
 
-use onsale_domain::Ticket;
+use onsale_core::ticket::Ticket;
 
 use super::*;
 use crate::policy::shop::Rng;

@@ -1,10 +1,12 @@
 //! Tests a fair room: its slow lane, its smaller passes, and the aliases that every new room has.
 
-use onsale_domain::after_sale::{Deal, OutboxTopic};
-use onsale_domain::command::{HoldLine, PlaceHold, SetRoom};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId};
-use onsale_domain::rules::ChannelRules;
-use onsale_domain::waiting_room::options::SLOW_CLASS;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::rules::ChannelRules;
+use onsale_core::waiting_room::options::SLOW_CLASS;
+use onsale_domain::holds::room::SetRoom;
+use onsale_domain::orders::outbox::OutboxTopic;
 
 use super::*;
 
@@ -186,7 +188,7 @@ fn resale_offer_goes_to_the_queue_in_its_order() {
         }
     }
     shop.run(Service::OfferTicket { order, place: 0, price: Some(100) });
-    let ticket = onsale_domain::TicketNumber::default();
+    let ticket = onsale_core::ticket::TicketNumber::default();
     for id in [4, 2, 5] {
         let turn = shop.sale.resale_turn(ticket).unwrap().clone();
         assert_eq!(turn.buyer, BuyerId(id));

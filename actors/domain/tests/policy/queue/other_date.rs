@@ -1,8 +1,9 @@
 //! Tests a buyer's exchange into a high-demand date.
 
-use onsale_domain::exchange::Exchange;
-use onsale_domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets};
-use onsale_domain::ids::{OrderId, SaleId};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_domain::event::queries::EventQuery as _;
+use onsale_domain::exchanges::between_events::Exchange;
+use onsale_domain::exchanges::between_events::queries::{GetCost, GetOldTickets};
 
 use super::*;
 use crate::policy::shop::charge;

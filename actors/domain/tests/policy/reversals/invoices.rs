@@ -7,9 +7,9 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::after_sale::InvoiceKind;
-use onsale_domain::ids::SaleId;
-use onsale_domain::sale::IssuedInvoice;
+use onsale_core::ids::SaleId;
+use onsale_domain::money::invoicing::InvoiceKind;
+use onsale_domain::money::invoicing::issue::IssuedInvoice;
 
 use super::*;
 use crate::policy::shop::Rng;

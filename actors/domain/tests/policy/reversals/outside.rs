@@ -6,9 +6,9 @@
 
 mod lost;
 
-use onsale_domain::OutsideKind::{self, *};
-use onsale_domain::OutsideRefund;
-use onsale_domain::sale::PaymentTask;
+use onsale_core::orders::OutsideKind::*;
+use onsale_core::orders::{OutsideKind, OutsideRefund};
+use onsale_domain::orders::PaymentTask;
 
 use super::*;
 use crate::policy::shop::Rng;

@@ -1,6 +1,7 @@
 //! Tests disputes that are lost for a part of a payment of 220.00, after its tickets were used.
 
-use onsale_domain::{Feature, OutsideKind, OutsideRefund};
+use onsale_core::features::Feature;
+use onsale_core::orders::{OutsideKind, OutsideRefund};
 
 use super::*;
 

@@ -5,8 +5,8 @@
 //! `shares` lists the nonzero ledger balances, except those of providers, the bank and vouchers. A ticket costs 11,000
 //! cents.
 
-use onsale_domain::ids::PartnerId;
-use onsale_domain::till::Tender;
+use onsale_core::ids::PartnerId;
+use onsale_domain::orders::till::Tender;
 
 use super::*;
 
@@ -65,7 +65,7 @@ fn counter_owes_what_it_took_when_the_shop_exchanges_and_refunds_the_order() {
 fn counter_owes_nothing_when_a_partner_that_collects_refunds_an_upgraded_order() {
     let mut shop = Shop::new("returns = { refund_tiers = { before = 0, percent = 10 }, exchange = { before = 0 } }");
     let (old, order) = (buy_in_cash(&mut shop, 1, ""), OrderId(shop.next_id()));
-    let ask = Box::new(onsale_domain::command::CounterExchange {
+    let ask = Box::new(onsale_domain::exchanges::make_deal::CounterExchange {
         order: old,
         places: Vec::new(),
         new_order: order,

@@ -1,9 +1,9 @@
 //! Tests a shared code in an exchange between dates.
 
-use onsale_domain::Money;
-use onsale_domain::after_sale::TradeIn;
+use onsale_core::orders::Money;
 use onsale_domain::command::Service;
-use onsale_domain::exchange::Exchange;
+use onsale_domain::exchanges::TradeIn;
+use onsale_domain::exchanges::between_events::Exchange;
 
 use super::single_use;
 use super::theatre::id;

@@ -1,7 +1,7 @@
 //! Restores the organiser and each event to a different point, and runs the resolver.
 
+use onsale_core::promo_codes::{Target, TargetKind};
 use onsale_domain::command::Service;
-use onsale_domain::promo_codes::{Target, TargetKind};
 use onsale_domain::protocol::Finding;
 
 use super::theatre::{ORGANISER, Theatre, id};

@@ -2,14 +2,17 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, HoldLine, PlaceHold, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use onsale_domain::price::{List, PurchaseOptions, ShortString};
-use onsale_domain::promo_codes::{Target, TargetKind};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_core::orders::PriceList;
+use onsale_core::price::{List, PurchaseOptions, ShortString};
+use onsale_core::promo_codes::shared::Terms;
+use onsale_core::promo_codes::{Target, TargetKind};
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::promotions::shared_codes::check;
 use onsale_domain::protocol::{Discrepancy, Serial};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::shared_codes::{Terms, check};
-use onsale_domain::{PriceList, Sale};
 
 use crate::policy::shop::{NEWEST_LEVEL, Shop, charge, parse_time};
 

@@ -1,12 +1,13 @@
 //! Bookings on their way from the organiser's bank book to an order.
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::command::Request;
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::organiser::bank::{Booking, CHANGED, Reason, Share, Status, Transfer};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::{Origin, VaultState};
+use onsale_domain::orders::vault::{Origin, VaultState};
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::{Booking, CHANGED, Reason, Share, Status};
 
 use super::*;
 
@@ -44,7 +45,7 @@ fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
     }
     shop.run(organiser.next_batch(id, EVENT).delivery());
     apply(&mut organiser, shop.sale.next_batch(EVENT, id).delivery());
-    assert_eq!(onsale_domain::invariants::check(&organiser), []);
+    assert_eq!(onsale_domain::sale::invariants::check(&organiser), []);
     let (payment, book) = (payment(&shop, order), &organiser.organiser().unwrap().bank);
     (
         shop.sale.tickets(order).is_ok_and(|it| !it.is_empty()),
@@ -108,7 +109,7 @@ impl Paid {
     }
 
     fn admits(&self) -> bool {
-        self.shop.sale.valid_ticket(onsale_domain::TicketNumber { order: 0, place: 0 }, 0).is_ok()
+        self.shop.sale.valid_ticket(onsale_core::ticket::TicketNumber { order: 0, place: 0 }, 0).is_ok()
     }
 }
 
@@ -283,7 +284,7 @@ fn instalments_count_by_their_booking_days() {
 fn transfer_beside_a_voucher_counts_by_its_booking_day_unless_that_was_spent() {
     for is_spent in [false, true] {
         let (mut shop, deal) = (Shop::new(POLICY), Deal::Voucher { key: 7 });
-        let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+        let transfer = onsale_domain::payments::slow::Transfer::VoucherSold { key: 7, provider: None };
         shop.run(Service::RecordTransfer { reference: "gift".into(), transfer, amount: 500 });
         let (hold, order) = (shop.hold(0, 1, ""), OrderId(shop.next_id()));
         let payer = Payer::Provider { provider: short_string(TRANSFER) };

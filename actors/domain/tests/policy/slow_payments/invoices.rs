@@ -2,14 +2,15 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
-use onsale_domain::command::{Correction, Request};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::invoicing::{Cursor, Document, Filed};
-use onsale_domain::organiser::Query as _;
-use onsale_domain::organiser::invoices::{Filing, GetInvoices, ListInvoices, Record};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::vault::Envelope;
+use onsale_domain::command::Request;
+use onsale_domain::customers::Correction;
+use onsale_domain::money::invoicing::archive::{Filing, GetInvoices, ListInvoices, Record};
+use onsale_domain::money::invoicing::{Cursor, Document, Filed};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::organiser::Query as _;
 
 use super::*;
 
@@ -41,7 +42,7 @@ impl Books {
             command: command.into(),
         };
         assert!(matches!(self.host.apply(START_MS, &request, &mut Vec::new()), Outcome::Done(_)));
-        assert!(onsale_domain::invariants::check(&self.host).is_empty());
+        assert!(onsale_domain::sale::invariants::check(&self.host).is_empty());
     }
 
     fn documents(&self, order: OrderId) -> Vec<Arc<Document>> {

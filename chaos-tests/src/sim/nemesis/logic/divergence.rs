@@ -5,8 +5,8 @@ use std::fmt;
 use std::time::Duration;
 
 use onsale_cluster::DigestStatus;
-use onsale_cluster::types::{GroupId, NodeId};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::{GroupId, NodeId};
 use rand::RngExt as _;
 
 use super::{Decision, Nemesis, Pending, RETRY_DELAY};

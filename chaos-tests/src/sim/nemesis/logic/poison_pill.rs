@@ -7,8 +7,8 @@ use std::time::Duration;
 
 use onsale_actors::sale::FreezeState;
 use onsale_cluster::group::ProposalOutcome;
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::{IdempotencyKey, SaleId};
+use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_map::NodeId;
 use rand::RngExt as _;
 
 use super::{CALL_TIMEOUT, Decision, Nemesis, PROBE_KEYS, Pending, RETRY_DELAY};

@@ -3,8 +3,8 @@
 
 use std::sync::Arc;
 
-use onsale_cluster::types::NodeId;
 use onsale_engine::forward::{ForwardedRequest, HttpForwarder};
+use onsale_map::NodeId;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;

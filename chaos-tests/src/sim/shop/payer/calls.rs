@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use onsale_cluster::types::NodeId;
+use onsale_map::NodeId;
 use onsale_proto::channel::v1::after_sale_service_client::AfterSaleServiceClient;
 use onsale_proto::channel::v1::payments_service_client::PaymentsServiceClient;
 use onsale_proto::channel::v1::{GetPaymentRequest, Payment, PaymentState, ReturnTicketsRequest, StartPaymentRequest};

@@ -1,6 +1,6 @@
 //! One block of a stadium tier: the length of its rows, and the positions and attributes of its seats.
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 
 use super::super::model::Point;
 use super::oval::Sector;

@@ -2,7 +2,7 @@
 
 use std::collections::HashMap;
 
-use onsale_domain::venue::Attributes;
+use onsale_core::venue::Attributes;
 use onsale_proto::channel::v1;
 
 use super::super::convention;

@@ -1,7 +1,7 @@
 //! Builds sections from a plan's zones. A zone's rows form one section, and each standing area forms another.
 
-use onsale_domain::ids::SeatRef;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
+use onsale_core::ids::SeatRef;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan};
 use onsale_proto::channel::v1;
 
 use super::super::error::PlanError;

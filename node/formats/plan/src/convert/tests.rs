@@ -1,6 +1,6 @@
 //! Tests the conversion of a small plan, and the checks that involve several fields.
 
-use onsale_domain::venue::{Attributes, SectionPlan};
+use onsale_core::venue::{Attributes, SectionPlan};
 
 use super::super::{Options, PlanError, StageChoice, read};
 

@@ -2,7 +2,7 @@
 
 use std::collections::{HashMap, HashSet};
 
-use onsale_domain::ids::SeatRef;
+use onsale_core::ids::SeatRef;
 use onsale_proto::channel::v1::{Row, Seat, SeatMap};
 
 use super::{is_live, seats};

@@ -1,7 +1,7 @@
 //! What the omitted keys of a policy mean for one event. The server's table of defaults supplies the values.
 
-use onsale_domain::options::EventOptions;
-use onsale_domain::policy::{Policy, RefundTier, ReturnPolicy};
+use onsale_domain::event::options::EventOptions;
+use onsale_domain::event::policy::{Policy, RefundTier, ReturnPolicy};
 use toml::de::DeTable;
 
 use super::entry_faults::entry_faults;

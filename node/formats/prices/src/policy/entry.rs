@@ -5,8 +5,9 @@
 
 use jiff::Timestamp;
 use jiff::tz::{Offset, TimeZoneDatabase};
-use onsale_domain::check_in::{CheckInPolicy, EntryRule};
-use onsale_domain::policy::{Policy, ROWS_MAX};
+use onsale_core::bounds::ROWS_MAX;
+use onsale_core::check_in::{CheckInPolicy, EntryRule};
+use onsale_domain::event::policy::Policy;
 
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};

@@ -3,8 +3,8 @@
 //! A policy with such a fault is refused, unless the fault is an omission that has a safe reading. An event that has one
 //! already keeps it, because its sold tickets may depend on those rules.
 
-use onsale_domain::check_in::EntryRule;
-use onsale_domain::policy::Policy;
+use onsale_core::check_in::EntryRule;
+use onsale_domain::event::policy::Policy;
 use onsale_units::{Message, message};
 use toml::de::{DeTable, DeValue};
 
@@ -149,7 +149,7 @@ pub fn entry_faults(policy: &Policy) -> Vec<EntryFault> {
 mod tests {
     use super::super::{PolicyContext, PolicyDefaults, read};
 
-    fn parse(text: &str, defaults: PolicyDefaults) -> Result<onsale_domain::policy::Policy, String> {
+    fn parse(text: &str, defaults: PolicyDefaults) -> Result<onsale_domain::event::policy::Policy, String> {
         let sections = Vec::from(["Friday", "Saturday", "Weekend", "Camping"].map(String::from));
         let cx = PolicyContext { sections, seats: vec![None; 4], defaults, ..PolicyContext::default() };
         let parse_time = |text: &str| Some(text.parse::<jiff::Timestamp>().ok()?.as_millisecond());
@@ -201,7 +201,7 @@ mod tests {
 
     #[test]
     fn pass_enters_once_for_each_day_unless_its_rules_say_otherwise() {
-        use onsale_domain::check_in::{Scan, TicketClass};
+        use onsale_core::check_in::{Scan, TicketClass};
         let defaults = PolicyDefaults { refuses_entry_faults: true, ..PolicyDefaults::default() };
         for entry in ["", "entry = [{ sections = ['Friday', 'Weekend'], doors = 'main' }]"] {
             let text = format!("pass = {{ section = 'Weekend', includes = ['Friday', 'Saturday'] }}\n{entry}");

@@ -8,10 +8,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::tz::TimeZoneDatabase;
-use onsale_domain::check_in::{CheckInPolicy, EntryRule};
-use onsale_domain::ids::ChannelId;
-use onsale_domain::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, Slot};
-use onsale_domain::policy::{GROUP_MAX, GroupBuyingPolicy, ROWS_MAX};
+use onsale_core::bounds::ROWS_MAX;
+use onsale_core::check_in::{CheckInPolicy, EntryRule};
+use onsale_core::ids::ChannelId;
+use onsale_core::inventory::{AddOn, Batch, CorporateChannel, Inventory, Pass, Slot};
+use onsale_domain::event::policy::{GROUP_MAX, GroupBuyingPolicy};
 use onsale_units::slot::SlotStart;
 
 use super::Parser;

@@ -3,9 +3,9 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::check_in::normalize_name;
-use onsale_domain::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
-use onsale_domain::price::ID_MAX;
+use onsale_core::check_in::normalize_name;
+use onsale_core::inventory::{Line, SEAT_LEGS_MAX, STOPS_MAX};
+use onsale_core::price::ID_MAX;
 
 use super::{Names, Parser};
 use crate::fields::{Fields, Value};

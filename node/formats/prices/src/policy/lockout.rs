@@ -6,8 +6,8 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_domain::check_in::EntryRule;
-use onsale_domain::policy::Policy;
+use onsale_core::check_in::EntryRule;
+use onsale_domain::event::policy::Policy;
 
 const DAY_MS: u64 = 86_400_000;
 /// Entry may close this long before the start, as for a departure, and still be meant for it.

@@ -2,9 +2,10 @@
 
 use std::cmp::Reverse;
 
-use onsale_domain::ids::PartnerId;
-use onsale_domain::policy::{ROWS_MAX, Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
-use onsale_domain::price::WHOLE_PPM;
+use onsale_core::bounds::ROWS_MAX;
+use onsale_core::ids::PartnerId;
+use onsale_core::price::WHOLE_PPM;
+use onsale_domain::event::policy::{Referral, RefundTier, ReturnPolicy, Seller, SellerKind, Supplier};
 
 use super::{Parser, RefundEnd};
 use crate::fields::{Fields, Value};

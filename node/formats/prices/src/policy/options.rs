@@ -1,7 +1,6 @@
 //! Parses the settings of a policy that belong to `EventOptions`.
 
-use onsale_domain::buyer_limits::CheckoutLimits;
-use onsale_domain::options::EventOptions;
+use onsale_domain::event::options::{CheckoutLimits, EventOptions};
 
 use super::Parser;
 use crate::fields::Fields;
@@ -19,7 +18,7 @@ impl Parser<'_> {
     /// Reads `[waiting_list]`. The inner value is `None` for a list that only notifies.
     fn waitlist_reserve_ms(&mut self, fields: &mut Fields<'_, '_>) -> Option<Option<u64>> {
         if !self.flag(fields.get("notify_only")) {
-            let max_ms = onsale_domain::waitlist::RESERVE_MS_MAX;
+            let max_ms = onsale_domain::event::options::RESERVE_MS_MAX;
             return self.duration_up_to(fields, "reserve_for", max_ms, "7 days").map(Some);
         }
         if let Some(value) = fields.get("reserve_for") {
@@ -42,7 +41,7 @@ impl Parser<'_> {
                 .and_then(|it| self.reader.flag(it))
                 .unwrap_or(self.cx.defaults.shows_season_code),
             reminder_ms: self.table(fields.get("event_reminder"), |parser, fields| {
-                let max_ms = onsale_domain::organiser::mailings::REMINDER_MS_MAX;
+                let max_ms = onsale_domain::event::options::REMINDER_MS_MAX;
                 parser.duration_up_to(fields, "before", max_ms, "30 days")
             }),
             waitlist_reserve_ms: self

@@ -2,7 +2,8 @@
 
 use std::sync::Arc;
 
-use onsale_domain::policy::{BankAccount, BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
+use onsale_core::orders::payments::BankAccount;
+use onsale_domain::event::policy::{BankTransferPolicy, SLOW_PAYMENT_MAX_MS};
 use onsale_units::{Message, message};
 
 use super::Parser;
@@ -95,7 +96,7 @@ fn iban(text: String) -> Checked {
     } else {
         (15..=34).contains(&text.len())
             && text.bytes().take(2).all(|it| it.is_ascii_alphabetic())
-            && onsale_domain::mod_97(text) == Some(1)
+            && onsale_core::orders::mod_97(text) == Some(1)
     };
     is_valid.then(|| text.to_owned()).ok_or_else(|| message!("payments.iban"))
 }

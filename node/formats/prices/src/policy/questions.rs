@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::questions::{CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX};
+use onsale_domain::event::questions::{CHOICES_MAX, QUESTIONS_MAX, Question, QuestionKind, TEXT_CHARS_MAX};
 use onsale_units::message;
 
 use super::Parser;

@@ -2,8 +2,8 @@
 
 use std::ops::Range;
 
-use onsale_domain::check_in::EntryRule;
-use onsale_domain::policy::Policy;
+use onsale_core::check_in::EntryRule;
+use onsale_domain::event::policy::Policy;
 use toml::de::DeTable;
 
 use super::entry::{CONFIRMED_START, misses_its_weekdays};

@@ -10,9 +10,10 @@ mod statement;
 use std::collections::{BTreeMap, BTreeSet, HashMap};
 use std::sync::Arc;
 
-use onsale_domain::Money;
-use onsale_domain::organiser::bank::{Booking, EventOrder, Excerpt, Key, Share, Status, Transfer};
-use onsale_domain::stored::Stored as _;
+use onsale_core::orders::Money;
+use onsale_core::stored::Stored as _;
+use onsale_domain::payments::slow::transfer::Transfer;
+use onsale_domain::reconciliation::bank::{Booking, EventOrder, Excerpt, Key, Share, Status};
 
 pub use self::staff::{Decision, ManualEntry};
 use super::{MANUAL_PREFIX, date_of, day_of_name, days_of};

@@ -2,9 +2,9 @@
 
 use std::collections::{BTreeSet, HashMap};
 
-use onsale_domain::Money;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::bank::{Booking, EventOrder, Key, Reason, Source, Status};
+use onsale_core::ids::SaleId;
+use onsale_core::orders::Money;
+use onsale_domain::reconciliation::bank::{Booking, EventOrder, Key, Reason, Source, Status};
 use onsale_units::text::fold;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 

@@ -1,7 +1,7 @@
 //! Builds the commands that offer and accept a gift.
 
+use onsale_core::ids::OrderId;
 use onsale_domain::command::Service;
-use onsale_domain::ids::OrderId;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};

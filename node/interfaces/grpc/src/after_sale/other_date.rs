@@ -5,13 +5,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_actors::codec::answer::FailureReason;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
-use onsale_domain::exchange::queries::{EventQuery, GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn};
-use onsale_domain::exchange::{Exchange, Progress};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use onsale_domain::price::ShortString;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::CounterQuote;
+use onsale_domain::event::queries::EventQuery;
+use onsale_domain::exchanges::CounterQuote;
+use onsale_domain::exchanges::between_events::queries::{
+    GetCost, GetOldTickets, GetProgress, OldTickets, QuoteTradeIn,
+};
+use onsale_domain::exchanges::between_events::{Exchange, Progress};
 use onsale_engine::exchanges;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::privacy::Decryptor;

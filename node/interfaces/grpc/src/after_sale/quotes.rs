@@ -5,10 +5,10 @@
 
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SaleId};
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::Deal;
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;

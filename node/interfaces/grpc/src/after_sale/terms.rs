@@ -1,10 +1,10 @@
 //! `GetTerms`: the refund, exchange and transfer terms of an event, a hold or an order.
 
+use onsale_core::ids::{HoldId, OrderId};
 use onsale_domain::Sale;
-use onsale_domain::after_sale::EventStatus;
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::policy::{RefundTier, TransferPolicy};
-use onsale_domain::sale::DatedTier;
+use onsale_domain::customers::DatedTier;
+use onsale_domain::event::policy::{RefundTier, TransferPolicy};
+use onsale_domain::sale::after_sale::EventStatus;
 use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1 as pb;

@@ -1,9 +1,9 @@
 //! Reads and changes a party's place on the waiting list.
 
+use onsale_core::ids::HoldId;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::HoldId;
-use onsale_domain::rejection::Rejection;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1 as pb;

@@ -3,10 +3,10 @@
 use std::time::Duration;
 
 use onsale_actors::codec::record;
-use onsale_domain::PaymentNote;
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
+use onsale_core::price::ShortString;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
-use onsale_domain::price::ShortString;
+use onsale_domain::payments::PaymentNote;
 use onsale_proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tokio::time::Instant;
 use tonic::{Request, Status};

@@ -1,7 +1,7 @@
 //! `FinishTestPayment`: stands in for the provider's page and webhook in the built-in sandbox.
 
-use onsale_domain::Money;
-use onsale_domain::ids::{OrderId, SaleId};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::Money;
 use onsale_engine::providers::built_in;
 use onsale_proto::channel::v1::{FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState};
 use tonic::{Request, Status};

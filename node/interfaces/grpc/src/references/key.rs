@@ -1,11 +1,11 @@
 //! Derives an idempotency key from a reference. Sales store these keys as long as their orders, so this must never change.
 
 use bytes::Bytes;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
 use sha2::{Digest as _, Sha256};
 
 pub(super) fn derive(salt: &[u8], partner: PartnerId, event_id: u64, method: usize, reference: &str) -> Bytes {
-    let rpc = onsale_proto::ALL_PARTNER_METHODS[method].label;
+    let rpc = onsale_proto::PARTNER_METHODS[method].label;
     let call = format!("{}/{event_id}/{rpc}/{reference}", partner.0);
     let mut key = Sha256::new().chain_update(salt).chain_update(call).finalize();
     // This makes it a UUIDv7 from before 2005, which no clock takes for the future.

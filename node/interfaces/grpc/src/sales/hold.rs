@@ -2,11 +2,11 @@
 
 use onsale_actors::codec::payment;
 use onsale_api::prices::price_message;
+use onsale_core::hold::Hold;
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
-use onsale_domain::hold::Hold;
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::HeldTicket;
+use onsale_domain::holds::HeldTicket;
 use onsale_engine::seat_names::trip_section_name;
 use onsale_proto::channel::v1 as pb;
 

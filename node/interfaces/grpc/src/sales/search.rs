@@ -8,11 +8,10 @@ use std::time::Duration;
 
 use futures::future::try_join_all;
 use onsale_cluster::Cluster;
-use onsale_cluster::map::{Map, SaleState};
-use onsale_cluster::types::{GroupId, NodeId, ROOT_GROUP};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_engine::gateway::boxed;
 use onsale_engine::routing::peer::{ReaderIdentity, peer_request};
+use onsale_map::{GroupId, Map, NodeId, ROOT_GROUP, SaleState};
 use onsale_proto::channel::v1::{FindOrdersRequest, FindOrdersResponse, FoundOrder};
 use tokio::time::{Instant, sleep};
 use tonic::{Code, Request, Status};
@@ -118,7 +117,7 @@ impl Search<'_> {
         let proofs = Vec::from_iter(groups.iter().map(|id| self.prove_leadership(*id)));
         try_join_all(proofs).await?;
         let partner = self.reader.partner;
-        let fingerprint = onsale_domain::references::fingerprint(partner, self.reference);
+        let fingerprint = onsale_domain::sale::references::fingerprint(partner, self.reference);
         let (mut page, mut events) = (FindOrdersResponse::default(), 0);
         for (&event_id, event) in map.sales.range(self.message.from_event_id..) {
             if event.state != SaleState::Opened || !groups.contains(&event.group) {

@@ -1,6 +1,6 @@
 //! Finds the events that an organiser sells together as a season.
 
-use onsale_domain::season::EVENTS_MAX;
+use onsale_domain::protocol::EVENTS_MAX;
 use onsale_proto::channel::v1::SaleOffer;
 
 use crate::Partners;

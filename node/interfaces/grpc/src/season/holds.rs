@@ -4,7 +4,7 @@
 
 use bytes::Bytes;
 use futures::future::join_all;
-use onsale_domain::rejection::Rejection;
+use onsale_core::rejection::Rejection;
 use onsale_engine::input::{SeasonHold, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
@@ -210,7 +210,7 @@ fn is_best_available(line: &pb::HoldLine) -> bool {
 }
 
 /// Returns the lines that request from another event the same seats that the first event assigned.
-fn same_seats(lines: &[pb::HoldLine], runs: &onsale_domain::outcome::SeatRuns) -> Vec<pb::HoldLine> {
+fn same_seats(lines: &[pb::HoldLine], runs: &onsale_core::outcome::SeatRuns) -> Vec<pb::HoldLine> {
     let seats = runs.as_slice().iter().flat_map(|run| {
         let seats = (run.first..).take(run.count.into());
         seats.map(|seat| pb::SeatRef { section: run.section.into(), seat })

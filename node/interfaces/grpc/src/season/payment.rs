@@ -4,8 +4,8 @@
 //! be refunded.
 
 use onsale_actors::codec::answer::AnswerDetail;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::FailureReason;

@@ -3,8 +3,9 @@
 //! A season ticket is bought or cancelled in all its events by a *round* of two-phase commit. `SeasonStatus` is the
 //! last decided state, and `Stage::Settled` means that no round is in progress.
 
-use onsale_domain::rejection::{Packed, Rejection};
-use onsale_domain::season::{Refusal, Season, SeasonStatus, Stage, Terms};
+use onsale_core::rejection::{Packed, Rejection};
+use onsale_domain::orders::season_part::{Season, SeasonStatus, Stage, Terms};
+use onsale_domain::protocol::Refusal;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::SeasonState;
 use tonic::Status;

@@ -3,8 +3,8 @@
 use bytes::Bytes;
 use onsale_actors::codec::answer::{Answer, DecidedAt};
 use onsale_actors::codec::record;
-use onsale_domain::ids::{Revision, SaleId};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{Revision, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_engine::input::{self, InputError};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1::PlaceHoldRequest;

@@ -249,7 +249,7 @@ pub(crate) fn explain_rejections(response: &mut SessionResponse, now_ms: u64) {
     }
     for result in &mut response.results {
         if let Some(Outcome::Rejected(rejected)) = &mut result.result
-            && rejected.retry == rejection::retry_name(onsale_domain::rejection::Retry::Later)
+            && rejected.retry == rejection::retry_name(onsale_core::rejection::Retry::Later)
         {
             rejected.retry_after_ms = status::retry_delay(&rejected.metadata, now_ms).as_millis() as u32;
         }
@@ -285,7 +285,7 @@ pub fn result(answer: Answer, detail: Option<AnswerDetail>, page: Option<&Page>)
     };
     match answer {
         Answer::Done { log_index, done } => {
-            let onsale_domain::outcome::Done { revision, deadline_ms, seats } = done;
+            let onsale_core::outcome::Done { revision, deadline_ms, seats } = done;
             Outcome::Done(SessionDone {
                 revision: revision.0,
                 log_index,

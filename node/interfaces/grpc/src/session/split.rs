@@ -15,10 +15,10 @@ use onsale_actors::codec::command::{OPTIONS_LEVEL, Scratch, decode_body, may_be_
 use onsale_actors::codec::record;
 use onsale_auth::enqueue::JoinPolicy;
 use onsale_auth::pass::PassKeys;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::{PassFault, Rejection};
+use onsale_core::waiting_room::options::SLOW_CLASS;
 use onsale_domain::command::CommandKind;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::{PassFault, Rejection};
-use onsale_domain::waiting_room::options::SLOW_CLASS;
 use onsale_engine::input::{self, CallerIdentity};
 use onsale_engine::shedding::Shedder;
 use onsale_proto::channel::v1::FailureReason;

@@ -1,6 +1,6 @@
 //! Every rejection and failure has a code, a reason and, where waiting helps, a delay.
 
-use onsale_domain::rejection::{Packed, Retry};
+use onsale_core::rejection::{Packed, Retry};
 
 use super::*;
 
@@ -33,7 +33,7 @@ fn every_rejection_has_a_reason_and_retry_advice() {
 #[test]
 fn seat_taken_names_the_seats() {
     let taken =
-        Rejection::SeatTaken { seat: onsale_domain::ids::SeatRef { section: 3, seat: 41 }, count: 2, which: 0b101 };
+        Rejection::SeatTaken { seat: onsale_core::ids::SeatRef { section: 3, seat: 41 }, count: 2, which: 0b101 };
     let status = rejected(taken, NOW_MS);
     let details = status.get_error_details();
     let info = details.error_info().unwrap();

@@ -4,8 +4,8 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::trip_section_name;

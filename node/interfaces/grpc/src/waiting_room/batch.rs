@@ -1,7 +1,7 @@
 //! `JoinBatch`: screens many joins, submits them together, and reads their places.
 
+use onsale_core::ids::{SaleId, VisitorId};
 use onsale_domain::command::CommandKind;
-use onsale_domain::ids::{SaleId, VisitorId};
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;

@@ -5,9 +5,9 @@
 
 use bytes::Bytes;
 use onsale_actors::sale::RoomView;
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::RoomPhase;
 use onsale_domain::Sale;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::RoomPhase;
 use onsale_engine::wait_times::forecast::AdmissionRate;
 use onsale_proto::channel::v1 as pb;
 

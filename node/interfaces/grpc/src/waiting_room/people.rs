@@ -1,9 +1,9 @@
 //! Encrypts the ticket holders of a join and the contacts of the waiting list, and builds their commands.
 
+use onsale_core::ids::{BuyerId, HoldId};
+use onsale_core::price::ShortString;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{BuyerId, HoldId};
-use onsale_domain::price::ShortString;
-use onsale_domain::waitlist::Wanted;
+use onsale_domain::exchanges::waitlist::Wanted;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_proto::channel::v1 as pb;
 use tonic::Status;

@@ -4,9 +4,9 @@
 //! In a room's `census`, `released` counts all visitors admitted so far, and `active` those still checking out.
 
 use onsale_actors::sale::RoomView;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::{QueueState, Status};
+use onsale_core::ids::PartnerId;
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::{QueueState, Status};
 use onsale_engine::wait_times::forecast::AdmissionRate;
 use onsale_proto::channel::v1::{Place, VisitorPhase};
 
@@ -107,7 +107,7 @@ pub fn is_final(place: &Place) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::waiting_room::VisitorCounts;
+    use onsale_core::waiting_room::VisitorCounts;
     use onsale_engine::example::open_room;
 
     use super::*;

@@ -6,8 +6,8 @@
 use std::sync::Arc;
 
 use onsale_auth::bugs::{Bug, planted};
-use onsale_domain::ids::{SaleId, VisitorId};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{SaleId, VisitorId};
+use onsale_core::rejection::Rejection;
 use onsale_engine::gateway::PeerChannel;
 use onsale_engine::routing::LeaderLocation;
 use onsale_engine::routing::peer::ReaderIdentity;

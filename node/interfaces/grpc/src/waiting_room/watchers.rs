@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, PoisonError};
 use std::time::Duration;
 
-use onsale_domain::ids::{SaleId, VisitorId};
+use onsale_core::ids::{SaleId, VisitorId};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1::Place;
 use tokio::sync::watch;

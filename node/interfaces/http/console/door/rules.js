@@ -1,4 +1,4 @@
-// The entry rules, as `onsale_domain::check_in` applies them and in the words of `onsale_tickets::verdict`.
+// The entry rules, as `onsale_core::check_in` applies them and in the words of `onsale_tickets::verdict`.
 //
 // `ways` are the event's rules. They are alternatives: a ticket enters if any one allows it. In a rule, 0 or an empty
 // list means no restriction.

@@ -9,8 +9,7 @@ use actix_web::{FromRequest, HttpRequest};
 use bytes::{Bytes, BytesMut};
 use futures::StreamExt as _;
 use onsale_api::problem::{Problem, Reason};
-use onsale_domain::ids::IdempotencyKey;
-use serde::de::DeserializeOwned;
+use onsale_core::ids::IdempotencyKey;
 
 /// The size and time limits for the body of an unauthenticated request.
 const PUBLIC_BODY_BYTES: usize = 256 << 10;
@@ -89,19 +88,6 @@ pub(super) fn header<'a>(request: &'a HttpRequest, name: &str) -> Option<&'a str
     request.headers().get(name)?.to_str().ok()
 }
 
-/// Parses a query string. An error names the parameter that causes it on its own, if there is one.
-pub(crate) fn parse_query<T: DeserializeOwned>(query: &str) -> Result<T, String> {
-    serde_urlencoded::from_str(query).map_err(|error| {
-        let fails = |part: &str| serde_urlencoded::from_str::<T>(part).is_err_and(|it| it == error);
-        // If the empty query fails in the same way, a parameter is missing, and none of those given is at fault.
-        let cause = query.split('&').find(|pair| fails(pair) && !fails(""));
-        match cause.and_then(|pair| pair.split('=').next()) {
-            Some(name) => format!("query: {name}: {error}"),
-            None => format!("query: {error}"),
-        }
-    })
-}
-
 /// Parses an idempotency key, which the header's draft standard puts in quotes. It must be a UUIDv7, because its
 /// timestamp determines when it expires.
 pub(super) fn parse_key(text: &str) -> Result<IdempotencyKey, Problem> {
@@ -116,12 +102,6 @@ pub(super) fn parse_key(text: &str) -> Result<IdempotencyKey, Problem> {
 #[cfg(test)]
 mod tests {
     use super::*;
-
-    #[test]
-    fn query_error_names_its_parameter() {
-        let read = parse_query::<std::collections::BTreeMap<String, u32>>;
-        assert_eq!(read("page=2&page_size=ten").unwrap_err(), "query: page_size: invalid digit found in string");
-    }
 
     #[test]
     fn idempotency_key_may_be_quoted() {

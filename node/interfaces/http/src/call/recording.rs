@@ -13,87 +13,26 @@ use actix_web::dev::ServiceResponse;
 use actix_web::http::Method;
 use actix_web::web::Data;
 use actix_web::{HttpMessage as _, HttpRequest};
-use onsale_admin::{Admin, PendingRecord};
+use onsale_admin::LocalNode;
+use onsale_admin::pending_records::PendingRecord;
+use onsale_api::operation::Recording;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_auth::role::Right::*;
 use onsale_auth::role::{Right, Role};
 use onsale_cluster::author::{self, Author};
 use onsale_cluster::node::MapFailure;
-use onsale_proto::log::v1::Byline;
+use onsale_log::v1::Byline;
 use sha2::{Digest as _, Sha256};
 use tokio::runtime::Handle;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 
-use super::Call;
-use crate::policy::Policy;
+use super::HttpCall;
 use crate::state::AppState;
-
-/// POST routes that need no entry of their own, because they only read or make every change through the log.
-const UNRECORDED_POSTS: [&str; 18] = [
-    "/v1/audit/checkpoints",
-    "/v1/audit/groups/{group_id}/tree-heads",
-    "/v1/events/{event_id}/gate/redeem",
-    "/v1/events/{event_id}/gate/scans",
-    "/v1/events/{event_id}/gate/search",
-    "/v1/events/{event_id}/imports/check",
-    "/v1/events/{event_id}/orders/{order_id}/counter-refund/quote",
-    "/v1/events/{event_id}/orders/{order_id}/exchange/quote",
-    "/v1/events/{event_id}/price-proposals",
-    "/v1/events/{event_id}/prices/check",
-    "/v1/events/{event_id}/prices/explain",
-    "/v1/events/{event_id}/terms/check",
-    "/v1/events/{event_id}/terms/preview",
-    "/v1/events/{event_id}/tickets/check",
-    "/v1/plans/convert",
-    "/v1/plans/seat-list",
-    "/v1/prices/check",
-    "/v1/prices/explain",
-];
-
-/// Routes that must keep working while the root Raft group is unavailable.
-const WITHOUT_ROOT: [&str; 1] = ["/v1/events/{event_id}/price-decisions"];
-
-/// Permissions whose GET requests are not recorded. All others are, so a new permission is audited by default.
-const UNRECORDED_READS: [Right; 10] = [
-    ReadEvents,
-    SellAtCounter,
-    ReadOrders,
-    ReadMoney,
-    CheckTickets,
-    ReadAudit,
-    ExportAudit,
-    ReadPartners,
-    ReadKeys,
-    ReadNodes,
-];
 
 /// Permissions whose frequent requests do all their work through the log, and need no record in advance.
 const ONLY_COMMANDS: [Right; 4] = [SellAtCounter, ManageOrders, Refund, CheckTickets];
-
-/// Routes whose bodies are hashed. Any other may hold a password or a buyer's name, which a hash would let people guess.
-const HASHED: &[&str] = &[
-    "PATCH /v1/events/{event_id}",
-    "PATCH /v1/events/{event_id}/series",
-    "PATCH /v1/events/{event_id}/series/details",
-    "PATCH /v1/events/{event_id}/terms",
-    "POST /v1/events",
-    "POST /v1/events/{event_id}/ledger/close",
-    "POST /v1/events/{event_id}/copy",
-    "POST /v1/events/{event_id}/plan/moves",
-    "POST /v1/events/{event_id}/plan/revisions",
-    "POST /v1/events/{event_id}/postpone",
-    "POST /v1/events/{event_id}/queue",
-    "POST /v1/events/{event_id}/series",
-    "POST /v1/events/{event_id}/series/edits",
-    "PUT /v1/events/{event_id}/listing",
-    "PUT /v1/events/{event_id}/policy",
-    "PUT /v1/events/{event_id}/prices",
-    "PUT /v1/events/{event_id}/queue",
-    "PUT /v1/events/{event_id}/queue/times",
-    "PUT /v1/events/{event_id}/rules",
-];
 
 /// The maximum length of a name or ID in a record, in characters.
 const TEXT_MAX: usize = 256;
@@ -102,45 +41,17 @@ const TEXT_MAX: usize = 256;
 const RECORD_TIMEOUT: Duration = Duration::from_secs(10);
 const BEST_EFFORT_TIMEOUT: Duration = Duration::from_secs(1);
 
-/// Whether a successful request that proposed no command gets an audit record.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub enum Recording {
-    /// The request changed nothing, and is not recorded.
-    Quiet,
-    /// The record is best effort, because cluster repairs must work while the root group has no majority.
-    IfPossible,
-    /// The response is withheld unless the record is written.
-    Always,
-}
-
-impl Recording {
-    pub fn of(method: &str, path: &str, policy: Policy) -> Recording {
-        let is_quiet = match method {
-            "GET" => UNRECORDED_READS.contains(&policy.right),
-            _ => UNRECORDED_POSTS.contains(&path),
-        };
-        match policy.right {
-            _ if policy.is_recorded => Recording::Always,
-            _ if is_quiet => Recording::Quiet,
-            _ if WITHOUT_ROOT.contains(&path) => Recording::IfPossible,
-            ManageNodes | DumpSales => Recording::IfPossible,
-            _ => Recording::Always,
-        }
-    }
-}
-
 /// Attaches an `Author` to an authorized request. Scans are stored in the sale, so a scanner gets one only for
 /// corrections.
-pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
+pub(super) fn attach_author(call: &HttpCall) -> Result<(), Problem> {
     let (caller, policy) = (call.caller()?, call.policy()?);
-    if caller.role == Role::Scanner && !policy.is_recorded {
+    if caller.role == Role::Scanner && policy.recording != Some(Recording::Always) {
         return Ok(());
     }
     let request = &call.request;
     let path = request.match_pattern().unwrap_or_default();
     let route = format!("{} {path}", request.method());
-    let is_hashed = HASHED.contains(&&*route);
-    let body_sha256 = is_hashed.then(|| Sha256::digest(&call.body).to_vec());
+    let body_sha256 = policy.hashes_body.then(|| Sha256::digest(&call.body).to_vec());
     // A `Byline` is the audit record's account of who made which request.
     let author = Author::new(&Byline {
         actor: caller.key_id.chars().take(TEXT_MAX).collect(),
@@ -148,12 +59,12 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
         route,
         right: policy.right.name().into(),
         object: fill_path(&path, |name| safe_id(call, name)),
-        event_id: call.event_id().unwrap_or(0),
+        event_id: call.param("event_id").parse().unwrap_or(0),
         call: call.key.0.to_be_bytes().to_vec().into(),
         body_sha256: body_sha256.unwrap_or_default().into(),
         ..Byline::default()
     });
-    let recording = Recording::of(request.method().as_str(), &path, policy);
+    let recording = policy.recording_of(request.method().as_str());
     if recording != Recording::Quiet && caller.organiser.is_some() {
         call.app.recorded_calls.check(caller.key_id.clone(), 1).map_err(|limit| {
             let detail = "this key has made too many calls that the audit log records. Slow down, and try again";
@@ -165,7 +76,7 @@ pub(super) fn attach_author(call: &Call) -> Result<(), Problem> {
 }
 
 /// Stores the record of a write before its work begins. A read needs none, because its response waits for its entry.
-pub(super) async fn store_in_advance(call: &Call) -> Result<(), Problem> {
+pub(super) async fn store_in_advance(call: &HttpCall) -> Result<(), Problem> {
     let Some((author, recording)) = audit_context(&call.request) else {
         return Ok(());
     };
@@ -174,14 +85,14 @@ pub(super) async fn store_in_advance(call: &Call) -> Result<(), Problem> {
         Recording::IfPossible => true,
         Recording::Always => call.is_write() && !ONLY_COMMANDS.contains(&call.policy()?.right),
     };
-    if is_needed && let Some(pending) = call.app.admin.begin_audited_call(&author).await {
+    if is_needed && let Some(pending) = call.app.admin.node.begin_audited_call(&author).await {
         call.request.extensions_mut().insert(pending);
     }
     Ok(())
 }
 
 /// Returns a path parameter if it is an ID. Any other text may be a secret or identify a buyer.
-fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
+fn safe_id<'a>(call: &'a HttpCall, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.param(name), &call.app.admin);
     let is_id = match name {
         "event_id" | "group_id" | "node_id" | "index" | "card_number" | "tag_id" | "place" => {
@@ -192,8 +103,8 @@ fn safe_id<'a>(call: &'a Call, name: &str) -> Option<&'a str> {
         "customer_id" => requests::id("id", text).is_ok(),
         "actor_id" | "partner_id" => text.parse::<u64>().is_ok(),
         // A secret looks like any other name, so only existing names count.
-        "key_id" => admin.has_key(text),
-        "destination" => admin.has_destination(text),
+        "key_id" => admin.node.has_key(text),
+        "destination" => admin.platform.has_destination(text),
         _ => false,
     };
     is_id.then_some(text)
@@ -219,7 +130,7 @@ pub(super) fn author(request: &HttpRequest) -> Option<Arc<Author>> {
     audit_context(request).map(|(author, _)| author)
 }
 
-/// Records a successful request whose handler did not use `Call::run`, before its response is sent.
+/// Records a successful request whose handler did not use `HttpCall::run`, before its response is sent.
 pub(crate) async fn ensure_recorded<B: MessageBody>(response: ServiceResponse<B>) -> ServiceResponse<EitherBody<B>> {
     let recorder = Recorder::for_request(response.request());
     // The stored record goes before the response does, unless the recorder needs it.
@@ -234,7 +145,7 @@ pub(crate) async fn ensure_recorded<B: MessageBody>(response: ServiceResponse<B>
 
 /// Writes a request's own audit entry. It moves into the request's task, which continues if the caller disconnects.
 pub(super) struct Recorder {
-    admin: Arc<Admin>,
+    node: Arc<LocalNode>,
     runtime: Handle,
     author: Arc<Author>,
     pending: Option<Arc<PendingRecord>>,
@@ -249,7 +160,7 @@ impl Recorder {
         let (author, recording) = audit_context(request)?;
         let app = request.app_data::<Data<AppState>>()?;
         (recording != Recording::Quiet && !author.is_recorded()).then(|| Recorder {
-            admin: Arc::clone(&app.admin),
+            node: Arc::clone(&app.admin.node),
             runtime: app.runtime.clone(),
             author,
             pending: request.extensions().get().cloned(),
@@ -289,11 +200,11 @@ impl Recorder {
             return None;
         }
         self.author.set_recorded();
-        let admin = Arc::clone(&self.admin);
+        let node = Arc::clone(&self.node);
         let call = format!("{} {}", self.method, self.path);
         let pending = self.pending.clone().inspect(|it| it.set_owed(true));
         Some(self.runtime.spawn(author::scope(Some(author), async move {
-            let recorded = admin.record_call().await;
+            let recorded = node.record_call().await;
             if let Some(pending) = pending {
                 pending.set_owed(recorded.is_err());
             }
@@ -307,37 +218,6 @@ impl Recorder {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::policies;
-    use crate::policy::needs;
-
-    #[test]
-    fn listed_routes_exist() {
-        let routes = policies();
-        for quiet in UNRECORDED_POSTS.into_iter().chain(WITHOUT_ROOT) {
-            let mut posts = routes.iter().filter(|(method, ..)| method == "POST");
-            assert!(posts.any(|(_, path, _)| *path == quiet), "{quiet}");
-        }
-        for &hashed in HASHED {
-            let mut names = routes.iter().map(|(method, path, _)| format!("{method} {path}"));
-            assert!(names.any(|name| name == hashed), "{hashed}");
-        }
-    }
-
-    #[test]
-    fn unlisted_route_is_recorded_by_default() {
-        let mode = |method, policy| Recording::of(method, "/v1/new", policy);
-        assert_eq!(mode("POST", needs(ReadOrders)), Recording::Always);
-        assert_eq!(mode("GET", needs(KeepBooks)), Recording::Always);
-        assert_eq!(mode("GET", needs(ReadOrders).recorded()), Recording::Always);
-        assert_eq!(mode("GET", needs(ReadOrders)), Recording::Quiet);
-    }
-
-    #[test]
-    fn prices_are_proposed_and_decided_without_the_root_group() {
-        let mode = |suffix| Recording::of("POST", &format!("/v1/events/{{event_id}}/{suffix}"), needs(ManageEvents));
-        assert_eq!(mode("price-proposals"), Recording::Quiet);
-        assert_eq!(mode("price-decisions"), Recording::IfPossible);
-    }
 
     #[test]
     fn record_omits_path_parameters_that_may_identify_a_buyer() {

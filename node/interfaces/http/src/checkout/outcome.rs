@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use actix_web::HttpRequest;
 use actix_web::http::StatusCode;
-use onsale_admin::money::payment_outcome::Outcome;
+use onsale_money::payment_outcome::Outcome;
 use onsale_payments::PaymentId;
 
 use super::{REFRESH_S, html_response, pages_for};
@@ -16,7 +16,7 @@ pub(crate) const RELOAD_QUERY: &str = "outcome";
 
 pub async fn show(request: &HttpRequest, app: &AppState, payment: PaymentId, has_left: bool) -> Response {
     let admin = Arc::clone(&app.admin);
-    let read = async move { admin.payment_return(payment).await };
+    let read = async move { admin.money.payment_return(payment).await };
     let mut found = app.runtime.spawn(read).await.map_err(task_failed)?;
     if has_left && found.outcome == Outcome::Awaited {
         found.outcome = Outcome::Cancelled;

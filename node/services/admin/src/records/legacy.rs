@@ -6,18 +6,18 @@ use bytes::Bytes;
 use onsale_api::problem::Problem;
 use onsale_api::requests;
 use onsale_api::text::id_text;
-use onsale_cluster::map::Map;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::organiser::halls::{GetHall, Hall, ListHalls};
-use onsale_domain::organiser::tills::{Action, CurrentSession, GetSession, ListSessions, Session, Step};
-use onsale_domain::organiser::{NumberedQuery, Organiser};
-use onsale_proto::log::v1::{PutHall, Till, TillAction, TillStep};
+use onsale_core::ids::PartnerId;
+use onsale_domain::administration::halls::{GetHall, Hall, ListHalls};
+use onsale_domain::box_office::tills::{Action, CurrentSession, GetSession, ListSessions, Session, Step};
+use onsale_domain::sale::organiser::{NumberedQuery, Organiser};
+use onsale_log::v1::{PutHall, Till, TillAction, TillStep};
+use onsale_map::Map;
 use prost::Message as _;
 
 use crate::refusals::internal;
 
 /// A query that also works before the migration.
-pub(crate) trait RecordQuery: NumberedQuery<Output: Send> + Sync {
+pub trait RecordQuery: NumberedQuery<Output: Send> + Sync {
     /// Gives an empty organiser those of its records in the map that the query needs.
     fn load(&self, map: &Map, organiser: &mut Organiser);
 }
@@ -57,7 +57,7 @@ impl RecordQuery for ListHalls {
 /// Converts those of the sessions that belong to `owner`.
 pub(crate) fn sessions<'a>(owner: &str, tills: impl IntoIterator<Item = &'a Till>) -> Vec<Arc<Session>> {
     // Nodes write both kinds of ID with `id_text`.
-    let id = |text: &str| requests::id("id", text).unwrap_or_else(|_| onsale_domain::after_sale::hash_key(text));
+    let id = |text: &str| requests::id("id", text).unwrap_or_else(|_| onsale_core::digest::hash_key(text));
     let step = |step: &TillStep| Step {
         action: match step.action() {
             TillAction::Open | TillAction::Unspecified => Action::Open,
@@ -92,7 +92,7 @@ pub(crate) fn halls<'a>(owner: &str, halls: impl IntoIterator<Item = &'a PutHall
 }
 
 /// Splits the message into two that merge into the original again.
-pub(crate) fn hall_from_proto(put: &PutHall) -> Hall {
+pub fn hall_from_proto(put: &PutHall) -> Hall {
     let summary = PutHall { plan: Bytes::new(), document: Bytes::new(), ..put.clone() };
     let content = PutHall { plan: put.plan.clone(), document: put.document.clone(), ..PutHall::default() };
     Hall {
@@ -105,7 +105,7 @@ pub(crate) fn hall_from_proto(put: &PutHall) -> Hall {
     }
 }
 
-pub(crate) fn hall_to_proto(hall: &Hall) -> Result<PutHall, Problem> {
+pub fn hall_to_proto(hall: &Hall) -> Result<PutHall, Problem> {
     let mut put = PutHall::decode(&hall.summary[..]).map_err(internal)?;
     put.merge(&hall.content[..]).map_err(internal)?;
     Ok(put)

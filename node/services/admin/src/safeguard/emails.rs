@@ -4,14 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_auth::role::Right;
 use onsale_auth::username;
-use onsale_proto::log::v1::OwnerEmail;
+use onsale_log::v1::OwnerEmail;
 
 use super::{DestinationChange, MAIL_SERVER, RECOVERY_FILE, Requester};
-use crate::Admin;
-use crate::team::members::member;
-use crate::team::partners::roles_of;
+use crate::LocalNode;
+use crate::accounts::{member, roles_of};
 
-impl Admin {
+impl LocalNode {
     pub(super) fn owner_deliveries(&self, by: &Requester, change: &DestinationChange) -> Vec<OwnerEmail> {
         let dispatcher = self.dispatcher();
         let mut recipients = BTreeMap::new();
@@ -82,7 +81,7 @@ impl Admin {
         }
     }
 
-    pub(crate) fn owner_addresses(&self, organiser: &str) -> BTreeSet<String> {
+    pub fn owner_addresses(&self, organiser: &str) -> BTreeSet<String> {
         self.owners(organiser).into_keys().collect()
     }
 

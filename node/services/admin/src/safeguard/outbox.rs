@@ -8,22 +8,21 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use onsale_api::operation::Answer;
+use onsale_api::call::Answer;
 use onsale_cluster::author;
-use onsale_cluster::map::Map;
 use onsale_cluster::node::MapFailure;
-use onsale_cluster::types::ROOT_GROUP;
-use onsale_proto::log::v1::change_owner_emails::Step;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
+use onsale_delivery::lock::lock;
+use onsale_log::v1::change_owner_emails::Step;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
+use onsale_map::{Map, ROOT_GROUP};
 use tokio::task::JoinHandle;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{DestinationChange, Requester};
-use crate::Admin;
-use crate::locks::lock;
-use crate::notifications::StaffEmail;
+use crate::LocalNode;
 use crate::refusals::map_change_failed;
+use crate::staff_email::StaffEmail;
 
 /// The pause after each failed attempt. The last one repeats.
 const PAUSES_S: [u64; 6] = [5, 30, 300, 900, 3_600, PAUSE_S_MAX];
@@ -47,7 +46,7 @@ pub(super) enum Outbox {
     Local,
 }
 
-impl Admin {
+impl LocalNode {
     /// Stores the emails of a change that is about to be made. They are sent unless the returned ID is cancelled.
     pub(super) async fn prepare_owner_emails(
         &self,
@@ -113,9 +112,10 @@ impl Admin {
         }
     }
 
+    #[tracing::instrument(target = "onsale::task", skip_all)]
     async fn send_owner_emails(self: Arc<Self>, outbox: Outbox, emails: OwnerEmails) {
-        let admin = Arc::clone(&self);
-        if let Ok(step) = crate::blocking(move || admin.attempt_owner_emails(emails)).await
+        let node = Arc::clone(&self);
+        if let Ok(step) = crate::type_erased::blocking(move || node.attempt_owner_emails(emails)).await
             && self.change_outbox(outbox, step).await.is_err()
         {
             // They are still due, and would otherwise be repeated at once.

@@ -6,22 +6,23 @@ use std::time::Duration;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
-use onsale_api::operation::Answer;
+use onsale_api::call::Answer;
 use onsale_api::problem::Problem;
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_core::orders::payments::BankAccount;
+use onsale_core::rejection::Phase;
+use onsale_domain::administration::plan::reseating::TicketMoves;
+use onsale_domain::administration::policy_query::GetPolicy;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::ledger::holders::{Holders, Holding};
-use onsale_domain::policy::query::GetPolicy;
-use onsale_domain::policy::{BankAccount, Policy};
-use onsale_domain::rejection::Phase;
-use onsale_domain::reseating::TicketMoves;
+use onsale_domain::event::policy::Policy;
+use onsale_domain::money::ledger::holders::{Holders, Holding};
 use onsale_engine::customers::events_by_organiser;
 use onsale_engine::exchanges;
 use onsale_engine::notifier::Notifications as _;
 use tokio::time::timeout;
 
 use super::{DestinationChange, Requester};
-use crate::Admin;
+use crate::LocalNode;
 
 /// Limits the search through an organiser's events for a caller who may add a destination anyway.
 const QUICK_SEARCH_EVENTS: usize = 20;
@@ -125,7 +126,7 @@ fn holder(holders: &Holders, is_account: impl Fn(&Holding) -> bool) -> Option<&s
     Some(&records.max_by_key(|it| it.is_override)?.organiser)
 }
 
-impl Admin {
+impl LocalNode {
     /// Returns `None` at once for a command that cannot change a destination.
     pub(crate) fn destination_in_command<'a>(
         &'a self,
@@ -150,7 +151,7 @@ impl Admin {
     }
 
     /// Refuses early what setting this policy would refuse, so that a request of several steps changes nothing.
-    pub(crate) async fn check_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
+    pub async fn check_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
         if let Err(problem) = self.require_owner()
             && self.policy_destination(event_id, policy, None).boxed().await?.is_guarded()
         {
@@ -160,7 +161,7 @@ impl Admin {
     }
 
     /// Does the same for a new event that will get the policy of this one.
-    pub(crate) async fn check_copied_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
+    pub async fn check_copied_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
         let organiser = self.event_entry(event_id)?.organiser;
         if let Err(problem) = self.require_owner()
             && !self.is_in_use(&organiser, Payees::of(policy), None).boxed().await?

@@ -1,15 +1,16 @@
 //! Finds the destinations that a change to the cluster map replaces.
 
-use onsale_cluster::map::Map;
-use onsale_engine::providers::stored::{self, Field};
+use onsale_engine::providers::stored;
+use onsale_engine::providers::stored::Field;
 use onsale_engine::routing::Router as _;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{MailSecurity, PutMailServer, PutPaymentAccount};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{MailSecurity, PutMailServer, PutPaymentAccount};
+use onsale_map::Map;
 
 use super::{DestinationChange, MAIL_SERVER};
-use crate::Admin;
+use crate::LocalNode;
 
-impl Admin {
+impl LocalNode {
     pub(crate) fn destination_in_map(&self, change: &Change) -> Option<DestinationChange> {
         let map = self.map();
         Some(match change {

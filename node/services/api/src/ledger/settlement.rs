@@ -7,10 +7,10 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 use std::sync::Arc;
 
-use onsale_domain::ids::PartnerId;
-use onsale_domain::ledger::holders::Holders;
-use onsale_domain::ledger::{Account, Cause, Custodian, HolderId, Ledger, Posting};
-use onsale_domain::till::{HOUSE_BOX_OFFICE, counter_of};
+use onsale_core::ids::PartnerId;
+use onsale_domain::money::ledger::holders::Holders;
+use onsale_domain::money::ledger::{Account, Cause, Custodian, HolderId, Ledger, Posting};
+use onsale_domain::orders::till::{HOUSE_BOX_OFFICE, counter_of};
 
 use super::{HOUSE_BOX_OFFICE_NAME, account_name, currency_name};
 use crate::responses::{Party, Payout};

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use onsale_core::ids::PartnerId;
+use onsale_core::orders::payments::Currency;
 use onsale_domain::Sale;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::ledger::Currency;
-use onsale_domain::policy::Seller;
-use onsale_domain::sale::partner_money::PartnerItem;
-use onsale_domain::till::counter_of;
+use onsale_domain::event::policy::Seller;
+use onsale_domain::money::partner_money::PartnerItem;
+use onsale_domain::orders::till::counter_of;
 use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
 
 use super::{HOUSE_BOX_OFFICE_NAME, currency_name};

@@ -2,9 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::answers::WHOLE_ORDER;
-use onsale_domain::questions::{Question, QuestionKind, TEXT_CHARS_MAX};
-use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_domain::event::questions::{Question, QuestionKind, TEXT_CHARS_MAX, WHOLE_ORDER};
+use onsale_domain::orders::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_proto::channel::v1 as pb;
 use onsale_units::{Message, message};
 use schemars::JsonSchema;

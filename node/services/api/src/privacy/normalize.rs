@@ -1,7 +1,7 @@
 //! Normalises personal data before it is hashed for search, so that different spellings match. The hashes are stored,
 //! so these normal forms must not change.
 
-use onsale_domain::check_in::normalize_name;
+use onsale_core::check_in::normalize_name;
 
 /// The digits at the end of a phone number that its national and its international form share.
 const TAIL_DIGITS: usize = 7;

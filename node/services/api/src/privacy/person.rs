@@ -3,8 +3,8 @@
 
 mod note;
 
-use onsale_domain::Feature;
-use onsale_domain::stored::Stored;
+use onsale_core::features::Feature;
+use onsale_core::stored::Stored;
 use onsale_units::Message;
 use onsale_units::text::person::Terms;
 

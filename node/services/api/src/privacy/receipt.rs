@@ -2,7 +2,7 @@
 //!
 //! A receipt such as `3.120-5.77` lists each Raft group that applied the erasure, with the log index there.
 
-use onsale_cluster::node::Indexes;
+use onsale_map::Indexes;
 
 /// The reason for refusing a receipt whose erasure a restore may have undone.
 pub const PREDATES_RESTORE: &str = "was issued before the cluster was restored from a backup, which may have undone the erasure. Erase again for a new receipt";

@@ -2,8 +2,8 @@
 
 use actix_web::ResponseError as _;
 use actix_web::body::MessageBody as _;
-use onsale_domain::ids::SeatRef;
-use onsale_domain::rejection::{Packed, Rejection};
+use onsale_core::ids::SeatRef;
+use onsale_core::rejection::{Packed, Rejection};
 use onsale_proto::channel::v1::{FailureReason, RejectionReason};
 
 use super::{Problem, Reason};

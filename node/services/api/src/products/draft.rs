@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::inventory::Inventory;
+use onsale_core::inventory::Inventory;
 use onsale_proto::channel::v1::{Category, SeatMap, Section};
 use onsale_units::text::same_in_order;
 use serde_json::{Value, json};

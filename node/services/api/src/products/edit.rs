@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::venue::SEATS_MAX;
+use onsale_core::ids::IdempotencyKey;
+use onsale_core::venue::SEATS_MAX;
 use onsale_proto::channel::v1::{SeatMap, Section};
 use onsale_units::text::same_in_order;
 use onsale_units::{Message, message};
@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::draft::{Draft, as_list, items, remove_key, strings};
 use super::entry::{Validity, door_name};
 use super::{EntryLimit, Kind, Product, hours, line};
-use crate::operation::NewEvent;
+use crate::call::NewEvent;
 use crate::problem::{Problem, Reason};
 use crate::requests::CreateEvent;
 use crate::terms::Saved;

@@ -157,7 +157,7 @@ impl Draft {
 pub(super) fn door_name(product: &str) -> String {
     let plain = product.replace([',', ';', '|', '，', '；', '、', '،'], " ");
     let mut name = Vec::from_iter(plain.split_whitespace()).join(" ");
-    while name.len() > onsale_domain::price::ID_MAX || name.ends_with(' ') {
+    while name.len() > onsale_core::price::ID_MAX || name.ends_with(' ') {
         name.pop();
     }
     name

@@ -11,7 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
-use onsale_domain::venue::SEATS_MAX;
+use onsale_core::venue::SEATS_MAX;
 use onsale_plan::slots::most_frequent;
 use onsale_proto::channel::v1::Section;
 use onsale_units::message;

@@ -7,7 +7,7 @@ mod vehicles;
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::inventory::STOPS_MAX;
+use onsale_core::inventory::STOPS_MAX;
 use onsale_prices::Currency;
 use onsale_proto::channel::v1::Section;
 use onsale_units::message;
@@ -117,7 +117,7 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
 fn are_names<'a>(names: impl IntoIterator<Item = &'a String>) -> bool {
     let mut seen = BTreeSet::from([String::new()]);
     names.into_iter().all(|name| {
-        name.len() <= onsale_domain::price::ID_MAX && seen.insert(onsale_domain::check_in::normalize_name(name))
+        name.len() <= onsale_core::price::ID_MAX && seen.insert(onsale_core::check_in::normalize_name(name))
     })
 }
 

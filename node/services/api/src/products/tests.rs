@@ -1,8 +1,8 @@
 //! Tests that the entry rules written for products admit whom the organiser means.
 
-use onsale_domain::check_in::{Scan, TicketClass};
-use onsale_domain::ids::IdempotencyKey;
-use onsale_domain::policy::Policy;
+use onsale_core::check_in::{Scan, TicketClass};
+use onsale_core::ids::IdempotencyKey;
+use onsale_domain::event::policy::Policy;
 use onsale_prices::policy::PolicyContext;
 use serde_json::{Value, json};
 

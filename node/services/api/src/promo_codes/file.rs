@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::price::ID_MAX;
-use onsale_domain::promo_codes::Codes;
+use onsale_core::price::ID_MAX;
+use onsale_core::promo_codes::Codes;
 use onsale_sheets::{Cell, Sheet};
 use onsale_units::Message;
 use onsale_units::text::fold;

@@ -3,17 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::price::TICKETS_MAX;
+use onsale_core::outcome::SeatRun;
+use onsale_core::price::TICKETS_MAX;
 use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::parse_unix_ms;
 use crate::problem::Problem;
 
 // Refunds tickets of an order.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeBack {
     /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
@@ -24,7 +24,7 @@ pub struct TakeBack {
 }
 
 // Cancels tickets of an order without a refund.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VoidTickets {
     /// The positions of the tickets in the order, starting at 1. Empty means all tickets.
@@ -33,11 +33,13 @@ pub struct VoidTickets {
     /// The reason, which is stored encrypted as a note on the cancellation.
     pub reason: String,
     /// Leaves the other dates of a season ticket valid.
-    #[serde(default)]
+    // Nodes of 0.4 refuse the field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(!skip_serializing_if)]
     pub single_date: bool,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Goodwill {
     /// A decimal amount, such as 12.50.
@@ -45,7 +47,9 @@ pub struct Goodwill {
     /// The reason for the refund. It is stored encrypted as a note on it.
     pub reason: String,
     /// Confirms a further refund of an amount that the order has already got within the last 24 hours.
-    #[serde(default)]
+    // Nodes of 0.4 refuse the field.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(!skip_serializing_if)]
     pub repeat: bool,
 }
 
@@ -56,13 +60,13 @@ pub struct OnePlace {
     pub place: Option<u16>,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancelEvent {
     pub name: String,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Postpone {
     pub starts_at: String,
@@ -70,7 +74,7 @@ pub struct Postpone {
     pub answer_until: String,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TakeLease {
     pub partner_id: u32,
@@ -83,7 +87,7 @@ pub struct TakeLease {
     pub standing: BTreeMap<String, u16>,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReportLease {
     // The places that the box office has sold offline.
@@ -92,7 +96,7 @@ pub struct ReportLease {
     pub is_last: bool,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct EndLease {
     /// The number of unreported tickets. They may have been sold, and their codes will stop working.
@@ -100,7 +104,7 @@ pub struct EndLease {
 }
 
 /// Selects one undelivered message, or all failed ones.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SelectMessages {
     pub sequence: Option<u32>,
@@ -111,7 +115,7 @@ pub struct SelectMessages {
 }
 
 /// A sequence number, starting at 1. Items up to and including it count as handled.
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Through {
     pub through: u32,

@@ -1,8 +1,8 @@
 //! Requests for sales at the box office counter, and for rehearsing an on-sale with simulated visitors.
 
 use bytes::Bytes;
-use onsale_domain::command::PaymentReference;
-use onsale_domain::ids::{HoldId, IdempotencyKey};
+use onsale_core::ids::{HoldId, IdempotencyKey};
+use onsale_core::payment_reference::PaymentReference;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;
 use schemars::JsonSchema;
@@ -94,7 +94,7 @@ pub struct CounterOrder {
     subject: String,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct VoucherCode {
     pub code: String,
@@ -238,7 +238,7 @@ impl Reserve {
 
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
-        let normalized = onsale_domain::check_in::normalize_name(&self.holder);
+        let normalized = onsale_core::check_in::normalize_name(&self.holder);
         validate_text("holder", &normalized, true)?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
@@ -252,7 +252,7 @@ impl Holder {
 /// Validates and trims personal data. The sale cannot validate it, because it only receives the ciphertext.
 fn personal(field: &str, value: &str) -> Result<String, Problem> {
     validate_text(field, value, false)?;
-    if value.len() > onsale_domain::after_sale::TEXT_MAX {
+    if value.len() > onsale_domain::sale::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }
     Ok(value.trim().into())

@@ -1,7 +1,8 @@
 //! The query for searching the event catalogue, and the validation of an event's public listing.
 
+use onsale_log::v1 as log;
+use onsale_log::v1::{ListedMedium, ListedName, ListedText, PutListing};
 use onsale_proto::channel::v1::{EventOrder, SearchEventsRequest};
-use onsale_proto::log::v1::{self as log, ListedMedium, ListedName, ListedText, PutListing};
 use onsale_units::message;
 use prost::Message as _;
 use schemars::JsonSchema;

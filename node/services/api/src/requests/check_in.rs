@@ -3,8 +3,8 @@
 //! A *medium* is the ID of a card or wristband that is linked to a ticket. `Passed` is an offline scan (its `passage`)
 //! with the ticket. *Check letters* end a ticket number, and tie it to its event and order.
 
-use onsale_domain::after_sale::TEXT_MAX;
-use onsale_domain::ids::IdempotencyKey;
+use onsale_core::ids::IdempotencyKey;
+use onsale_domain::sale::after_sale::TEXT_MAX;
 use onsale_tickets::bundle::Passed;
 use onsale_tickets::{Claim, CodeError, TicketId};
 use schemars::JsonSchema;

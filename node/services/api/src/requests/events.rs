@@ -4,13 +4,13 @@
 //! with the other fields in the query string.
 
 use bytes::Bytes;
-use onsale_domain::ids::IdempotencyKey;
+use onsale_core::ids::IdempotencyKey;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
 use super::{Rules, validate_text};
-use crate::operation::{EventChange, NewEvent};
+use crate::call::{EventChange, NewEvent};
 use crate::performance::Details;
 use crate::problem::{Problem, Reason};
 
@@ -51,7 +51,7 @@ pub struct CreateEvent<'a> {
 }
 
 /// The fields of a new event when the whole body is the seating plan.
-#[derive(Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CreateEventQuery {
     pub name: Option<String>,

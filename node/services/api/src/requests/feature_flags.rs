@@ -1,6 +1,6 @@
 //! The request that enables a feature flag for a share of the buyers. The API and the log call a flag a *release*.
 
-use onsale_proto::log::v1::PutRelease;
+use onsale_log::v1::PutRelease;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

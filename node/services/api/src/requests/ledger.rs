@@ -1,10 +1,11 @@
 //! Requests about the ledger: manual transfers, reporting periods, and debts to buyers.
 
-use onsale_domain::after_sale::voucher_key;
-use onsale_domain::check_in::normalize_name;
-use onsale_domain::command::{Service, Transfer};
-use onsale_domain::ids::PartnerId;
-use onsale_domain::price::ShortString;
+use onsale_core::check_in::normalize_name;
+use onsale_core::ids::PartnerId;
+use onsale_core::price::ShortString;
+use onsale_domain::command::Service;
+use onsale_domain::payments::slow::Transfer;
+use onsale_domain::sale::after_sale::voucher_key;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -46,7 +47,7 @@ pub struct BookTransfer {
     pub organiser: Option<String>,
 }
 
-#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Period {
     /// The start of the period (inclusive), such as 2026-09-01T00:00+02:00.
@@ -58,7 +59,7 @@ pub struct Period {
 }
 
 // Selects who collected the payments.
-#[derive(Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, clap::Args, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Collected {
     /// The provider that collected the payments. Defaults to the first configured provider.
@@ -80,18 +81,19 @@ pub struct DebtQuery {
     pub offset: u32,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct DebtPaid {
     pub kind: DebtKind,
     /// The amount that was paid, such as 12.50. It may be a part of the debt.
     pub amount: String,
     /// Pays a resale profit before the event has ended, although a refund of the resale would reverse it.
-    #[serde(default)]
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    #[schemars(!skip_serializing_if)]
     pub early: bool,
 }
 
-#[derive(Debug, Deserialize, JsonSchema)]
+#[derive(Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct RefundPaid {
     /// The amount that was paid, such as 12.50. It may be a part of the refund.

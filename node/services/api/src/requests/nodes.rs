@@ -2,11 +2,11 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use onsale_cluster::node::AcceptedLoss;
+use onsale_map::AcceptedLoss;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use crate::operation::NewNode;
+use crate::call::NewNode;
 use crate::problem::Problem;
 use crate::timestamp;
 

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{parse_unix_ms, validate_text};
-use crate::operation::{NewKeyParams, Person};
+use crate::call::{NewKeyParams, Person};
 use crate::problem::Problem;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -60,7 +60,7 @@ pub struct AddKey {
     pub all_orders: Option<bool>,
 }
 
-#[derive(Debug, Default, Deserialize, JsonSchema)]
+#[derive(Debug, Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default)]
 pub struct RevokeKeyQuery {
     /// Also revokes the keys and users that this one created, directly or through others. It is required if any of

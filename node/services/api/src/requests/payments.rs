@@ -1,6 +1,6 @@
-//! The request to refund a payment that matches no order.
+//! The requests to refund a payment that matches no order, and to bind an event to payment accounts.
 
-use onsale_domain::command::PaymentReference;
+use onsale_core::payment_reference::PaymentReference;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -21,4 +21,11 @@ impl RefundCharge {
         let reference = PaymentReference::new(charge.as_bytes());
         reference.ok_or_else(|| Problem::bad_request("charge: is too long"))
     }
+}
+
+#[derive(Deserialize, JsonSchema)]
+#[serde(deny_unknown_fields)]
+pub struct BindAccounts {
+    /// In the order in which buyers see them. An empty list restores the organiser's default.
+    pub accounts: Vec<String>,
 }

@@ -3,70 +3,80 @@
 //! Data is stored for one of three purposes: `contact`, `admission` or `reminder`. Each has a *term*: the organiser's
 //! statement and a retention period. An *entry* is the data that one request supplied.
 
-use onsale_cluster::node::Indexes;
-use onsale_domain::ids::{OrderId, PartnerId};
-use onsale_domain::vault::{KEEP_DAYS_MAX, Terms};
+use onsale_core::ids::{OrderId, PartnerId};
+use onsale_domain::orders::vault::{KEEP_DAYS_MAX, Terms};
+use onsale_map::Indexes;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{id, validate_text};
 use crate::privacy::{Criterion, Field, receipt};
 use crate::problem::Problem;
 
 /// Changes to an event's personal data settings. Omitted fields are unchanged.
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 pub struct ChangePrivacy {
     /// Requires an identity document number for each attendee, which gates then ask for.
-    real_names: Option<bool>,
-    contact: ChangeTerm,
-    admission: ChangeTerm,
-    reminder: ChangeTerm,
+    pub real_names: Option<bool>,
+    #[serde(skip_serializing_if = "ChangeTerm::is_empty")]
+    pub contact: ChangeTerm,
+    #[serde(skip_serializing_if = "ChangeTerm::is_empty")]
+    pub admission: ChangeTerm,
+    #[serde(skip_serializing_if = "ChangeTerm::is_empty")]
+    pub reminder: ChangeTerm,
 }
 
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
-struct ChangeTerm {
+pub struct ChangeTerm {
     /// The purpose in the organiser's words.
-    statement: Option<String>,
+    pub statement: Option<String>,
     #[schemars(range(max = 4000))]
-    keep_days: Option<u16>,
+    pub keep_days: Option<u16>,
 }
 
 /// A person, identified by exactly one of subject, email, phone, document, entry, order and name.
-#[derive(Default, Deserialize, JsonSchema)]
+#[derive(Default, Serialize, Deserialize, JsonSchema)]
 #[serde(default, deny_unknown_fields)]
 #[schemars(transform = super::also_named("email", "mail"))]
 pub struct SubjectQuery {
     /// Only data from this partner. 0 means in-house sales. Required with `subject`.
-    partner_id: Option<u32>,
+    pub partner_id: Option<u32>,
     /// The partner's customer number for the person.
-    subject: Option<String>,
+    pub subject: Option<String>,
     /// Also accepted as `mail`, as in responses.
     #[serde(alias = "mail")]
-    email: Option<String>,
-    phone: Option<String>,
-    document: Option<String>,
+    pub email: Option<String>,
+    pub phone: Option<String>,
+    pub document: Option<String>,
     /// The ID of one entry.
-    entry: Option<String>,
+    pub entry: Option<String>,
     /// The buyer of this order. It covers the whole purchase, also if the buyer gave only a name.
-    order: Option<SubjectOrder>,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub order: Option<SubjectOrder>,
     /// Allowed only in searches, because several people can share a name.
-    name: Option<String>,
+    pub name: Option<String>,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Clone, Debug, Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
-struct SubjectOrder {
-    event_id: u64,
-    order_id: String,
+pub struct SubjectOrder {
+    pub event_id: u64,
+    pub order_id: String,
 }
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ErasureQuery {
     /// The receipt of one erasure. The default is all erasures so far.
-    receipt: Option<String>,
+    pub receipt: Option<String>,
+}
+
+impl ChangeTerm {
+    fn is_empty(&self) -> bool {
+        self.statement.is_none() && self.keep_days.is_none()
+    }
 }
 
 impl ChangePrivacy {

@@ -1,6 +1,6 @@
 //! Requests that add and remove promo codes.
 
-use onsale_domain::promo_codes::TargetKind;
+use onsale_core::promo_codes::TargetKind;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

@@ -1,9 +1,9 @@
 //! Requests to reinstate operations that were acknowledged to a partner, but lost in a restore from backup.
 
-use onsale_domain::command::PaymentReference;
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::price::{PurchaseOptions, ShortString, TICKETS_MAX, TicketChoice};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use onsale_core::outcome::SeatRun;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{PurchaseOptions, ShortString, TICKETS_MAX, TicketChoice};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 

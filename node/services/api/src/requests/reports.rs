@@ -1,8 +1,8 @@
 //! The query strings of reports and lists.
 
-use onsale_domain::order::OrderState;
+use onsale_core::order::OrderState;
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::parse_unix_ms;
 use crate::problem::Problem;
@@ -12,7 +12,7 @@ const COMPARED_MAX: usize = 5;
 const PAGE_SIZE_MAX: usize = 1_000;
 const WORDS_BYTES_MAX: usize = 400;
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct FormatQuery {
     /// The export format. If omitted, the response is JSON.

@@ -1,7 +1,7 @@
 //! A sale's hold times, limits and channel quotas as JSON, and their validation.
 
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rules::{ChannelRules, SaleRules};
+use onsale_core::ids::ChannelId;
+use onsale_core::rules::{ChannelRules, SaleRules};
 use onsale_units::message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

@@ -1,26 +1,26 @@
 //! The query string of the searches for orders and holds.
 
 use schemars::JsonSchema;
-use serde::Deserialize;
+use serde::{Deserialize, Serialize};
 
 use super::{parse_partner_key, parse_unix_ms};
-use crate::operation::Search;
+use crate::call::Search;
 use crate::problem::Problem;
 
 const DEFAULT_PAGE_SIZE: usize = 100;
 const PAGE_SIZE_MAX: usize = 1_000;
 
-#[derive(Deserialize, JsonSchema)]
+#[derive(Serialize, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SearchQuery {
-    event: Option<u64>,
-    partner: Option<u32>,
-    buyer: Option<String>,
-    state: Option<String>,
-    from: Option<String>,
-    to: Option<String>,
-    page: Option<String>,
-    page_size: Option<usize>,
+    pub event: Option<u64>,
+    pub partner: Option<u32>,
+    pub buyer: Option<String>,
+    pub state: Option<String>,
+    pub from: Option<String>,
+    pub to: Option<String>,
+    pub page: Option<String>,
+    pub page_size: Option<usize>,
 }
 
 impl SearchQuery {

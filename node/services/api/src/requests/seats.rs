@@ -1,6 +1,6 @@
 //! Requests that list seats to block or unblock, and notes for staff.
 
-use onsale_domain::ids::SeatRef;
+use onsale_core::ids::SeatRef;
 use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};

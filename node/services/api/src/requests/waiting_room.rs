@@ -7,19 +7,19 @@
 use std::collections::BTreeMap;
 
 use onsale_auth::pass;
+use onsale_core::ids::{ChannelId, PartnerId, VisitorId};
+use onsale_core::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
+use onsale_core::waiting_room::pace::AdmissionLimits;
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LANES_MAX, LaneRules, Plan};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{ChannelId, PartnerId, VisitorId};
-use onsale_domain::waiting_room::options::{MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
-use onsale_domain::waiting_room::pace::AdmissionLimits;
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LANES_MAX, LaneRules, Plan};
 use onsale_units::Message;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use super::{Ceiling, milliseconds, parse_partner_key, parse_unix_ms};
+use crate::call::NewRoom;
 use crate::defaults;
-use crate::operation::NewRoom;
 use crate::problem::Problem;
 
 /// The settings of a new waiting room.

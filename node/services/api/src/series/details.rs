@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::organiser::series::Values;
+use onsale_domain::administration::series::Values;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::json;

@@ -4,12 +4,12 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_domain::policy::Policy;
-use onsale_domain::promo_codes::Target;
+use onsale_core::promo_codes::Target;
+use onsale_domain::event::policy::Policy;
+use onsale_log::v1::SaleDetails;
 use onsale_prices::policy::PolicyContext;
 use onsale_prices::{Currency, ParseErrors, PriceList};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_proto::log::v1::SaleDetails;
 use onsale_units::Message;
 use serde_json::{Value, json};
 use toml::de::DeTable;
@@ -67,7 +67,7 @@ impl Saved {
         let (mut notation, in_use) = (self.notation(), price_list::categories_in_use(&self.map));
         let categories = self.map.categories.iter().map(|it| &it.name);
         // No form can list the slots of a long calendar, so their products stand for them.
-        let is_long = self.policy.inventory.slots.len() > onsale_domain::inventory::SLOTS_MAX;
+        let is_long = self.policy.inventory.slots.len() > onsale_core::inventory::SLOTS_MAX;
         let live = self.map.sections.iter().filter(|it| !it.retired);
         let sections = live.map(|section| match &section.slot {
             Some(slot) if is_long => &slot.product,

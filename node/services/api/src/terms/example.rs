@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
+use onsale_core::check_in::{CheckInPolicy, EntryViolation, Scan, TicketClass};
+use onsale_core::price::TICKETS_MAX;
 use onsale_domain::Sale;
-use onsale_domain::check_in::{CheckInPolicy, EntryViolation, Scan, TicketClass};
-use onsale_domain::policy::{Policy, RefundTier};
-use onsale_domain::price::TICKETS_MAX;
-use onsale_domain::schedule::Schedule;
+use onsale_domain::event::policy::{Policy, RefundTier};
+use onsale_domain::event::schedule::Schedule;
 use onsale_prices::{Preview, Quote, QuoteError, QuoteRequest, TicketRequest};
 use onsale_units::Message;
 use schemars::JsonSchema;

@@ -18,7 +18,7 @@ fn saved(prices: &str, policy: &str) -> Saved {
     let starts_at_ms = timestamp::parse(START).unwrap();
     Saved {
         prices: prices.into(),
-        policy: Arc::new(onsale_domain::policy::Policy { source: policy.into(), ..Default::default() }),
+        policy: Arc::new(onsale_domain::event::policy::Policy { source: policy.into(), ..Default::default() }),
         known: PolicyContext {
             sections: map.sections.iter().map(|it| it.name.clone()).collect(),
             starts_at_ms: starts_at_ms as u64,

@@ -1,6 +1,6 @@
 //! Converts a price list or policy from TOML to canonical JSON, resolving shorthands and spellings.
 
-use onsale_domain::price::TYPES_MAX;
+use onsale_core::price::TYPES_MAX;
 use onsale_units::text::Names;
 use serde_json::{Map, Value, json};
 use toml::Spanned;

@@ -5,7 +5,7 @@
 
 use std::sync::{Mutex, PoisonError};
 
-use onsale_domain::ids::{PartnerId, VisitorId};
+use onsale_core::ids::{PartnerId, VisitorId};
 
 use super::{GenerationalCache, HoldEnded, HoldOutcome, RiskLimits, Verdict, hardness_for};
 

@@ -6,7 +6,7 @@
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::time::Instant;
 
 use super::{GenerationalCache, Verdict, hardness_for};

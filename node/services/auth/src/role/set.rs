@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use onsale_proto::log::v1::Access;
+use onsale_log::v1::Access;
 
 use super::{Right, Role};
 

@@ -6,13 +6,13 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_actors::codec::snapshot;
-use onsale_cluster::level::{self, Level};
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
-use onsale_domain::vault::ENVELOPES_PER_COMMAND_MAX;
-use onsale_proto::log::v1::{GroupSnapshot, SaleSnapshot};
+use onsale_domain::orders::vault::ENVELOPES_PER_COMMAND_MAX;
+use onsale_log::v1::{GroupSnapshot, SaleSnapshot};
+use onsale_map::level::Level;
+use onsale_map::{GroupId, level};
 
 use crate::carry_over::apply;
 use crate::cut::unpack;

@@ -7,8 +7,8 @@ use std::sync::Arc;
 
 use onsale_api::gap::Recorded;
 use onsale_api::text::id_text;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
-use onsale_domain::ids::{OrderId, SaleId};
 
 use super::events::Events;
 use super::resolver;

@@ -7,12 +7,13 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::ensure;
 use onsale_api::transactions::{AffectedOrder, DiscrepancyView, name_work};
-use onsale_domain::command::Service;
-use onsale_domain::extensions::Extensions;
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::protocol::{Batch, Channel, DIRECTORY, Message, Packet, Status, TransactionId};
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_core::outcome::Outcome;
+use onsale_domain::Sale;
+use onsale_domain::command::{Message, Service};
+use onsale_domain::protocol::{Batch, Channel, DIRECTORY, Packet, Status, TransactionId};
+use onsale_domain::sale::extensions::Extensions;
 
 use super::events::Events;
 use crate::carry_over::apply;

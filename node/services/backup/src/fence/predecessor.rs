@@ -11,8 +11,8 @@ use std::time::Duration;
 use std::{fs, thread};
 
 use anyhow::{Context as _, bail};
-use onsale_cluster::types::NodeId;
-use onsale_cluster::witness::{DataDirs, Succession};
+use onsale_cluster::witness::Succession;
+use onsale_map::{DataDirs, NodeId};
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 

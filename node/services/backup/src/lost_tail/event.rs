@@ -7,17 +7,17 @@
 //! work since the takeover. Neither was reported to a buyer, so a backup that contradicts them replaces it.
 
 use onsale_api::text::id_text;
-use onsale_cluster::map::UndoneChanges;
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::order::Order;
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::EventStatus;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::order::Order;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::plan::SectionStatus;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::ENVELOPES_PER_COMMAND_MAX;
-use onsale_proto::log::v1::RecoveryNote;
+use onsale_domain::event::sections::SectionStatus;
+use onsale_domain::orders::vault::ENVELOPES_PER_COMMAND_MAX;
+use onsale_domain::sale::after_sale::EventStatus;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1::RecoveryNote;
+use onsale_map::UndoneChanges;
 
 use crate::carry_over::{apply, cancel_sections, erased_envelopes};
 use crate::gap::TAKEOVER_GAP_FILE;

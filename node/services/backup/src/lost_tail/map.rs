@@ -2,9 +2,9 @@
 
 use std::collections::BTreeMap;
 
-use onsale_cluster::map::Map;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PutListing, RecoveryNote, ReplaceKey, RevokeKey};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PutListing, RecoveryNote, ReplaceKey, RevokeKey};
+use onsale_map::Map;
 
 #[derive(Debug, Default)]
 pub struct MapRepair {

@@ -7,14 +7,15 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{AfterSaleState, EventStatus, OutboxEntry, OutboxTopic};
-use onsale_domain::ids::OrderId;
-use onsale_domain::ledger::Account;
-use onsale_domain::policy::Policy;
-use onsale_domain::season::PINNED_MS;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::Origin;
-use onsale_domain::{Reissued, TicketNumber};
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::ids::OrderId;
+use onsale_core::ticket::{Reissued, TicketNumber};
+use onsale_domain::event::policy::Policy;
+use onsale_domain::money::ledger::Account;
+use onsale_domain::orders::outbox::{OutboxEntry, OutboxTopic};
+use onsale_domain::orders::vault::Origin;
+use onsale_domain::sale::after_sale::{AfterSaleState, EventStatus};
+use onsale_domain::sale::state::SaleState;
 
 use super::plan::Plan;
 use super::record::{self, AddressFacts, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};

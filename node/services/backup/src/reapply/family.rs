@@ -8,9 +8,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::after_sale::FundSource;
-use onsale_domain::ids::{HoldId, OrderId, PartnerId};
-use onsale_domain::ledger::{Account, Cause};
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_domain::money::ledger::{Account, Cause};
+use onsale_domain::sale::after_sale::FundSource;
 
 use super::record::{Record, TRANSFERS, Versions};
 

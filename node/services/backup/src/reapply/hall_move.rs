@@ -3,10 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{AfterSaleState, EventStatus, OutboxTopic};
-use onsale_domain::ids::OrderId;
-use onsale_domain::state::SaleState;
-use onsale_domain::vault::Origin;
+use onsale_core::ids::OrderId;
+use onsale_domain::orders::outbox::OutboxTopic;
+use onsale_domain::orders::vault::Origin;
+use onsale_domain::sale::after_sale::{AfterSaleState, EventStatus};
+use onsale_domain::sale::state::SaleState;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
 pub(crate) fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {

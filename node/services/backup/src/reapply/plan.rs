@@ -8,8 +8,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_api::text::id_text;
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::ledger::Posting;
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_domain::money::ledger::Posting;
 
 use super::record::{self, PricedHold, Record, Records, Versions, merge_value};
 use super::seats::Occupancy;
@@ -325,7 +325,7 @@ fn missing_postings(recorded: &Record, current: &Record) -> Vec<(usize, Posting)
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::check_in::Scan;
+    use onsale_core::check_in::Scan;
 
     use super::*;
 

@@ -4,16 +4,19 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
-use onsale_domain::after_sale::{AfterSaleRecord, RebookDecision, TicketRecord};
-use onsale_domain::hold::Hold;
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
-use onsale_domain::ledger::{Account, Custodian, Posting};
-use onsale_domain::order::{Order, OrderState};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::Price;
-use onsale_domain::season::{PINNED_MS, PURCHASE_ROUND, Season};
-use onsale_domain::state::SaleState;
-use onsale_domain::{Charge, ChargeDisposition, Payment, Stage};
+use onsale_core::bounds::PINNED_MS;
+use onsale_core::hold::Hold;
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
+use onsale_core::order::{Order, OrderState};
+use onsale_core::orders::{Charge, ChargeDisposition, Payment, Stage};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::price::Price;
+use onsale_domain::exchanges::RebookDecision;
+use onsale_domain::money::ledger::{Account, Custodian, Posting};
+use onsale_domain::orders::TicketRecord;
+use onsale_domain::orders::season_part::{PURCHASE_ROUND, Season};
+use onsale_domain::sale::after_sale::AfterSaleRecord;
+use onsale_domain::sale::state::SaleState;
 use sha2::{Digest as _, Sha256};
 
 /// The pseudo-order that holds the ledger postings without an order.
@@ -231,7 +234,7 @@ pub(crate) fn placeholder(number: u32, placed_at_ms: u64) -> Order {
         buyer: BuyerId(id),
         partner: PartnerId(0),
         channel: ChannelId(0),
-        payment: onsale_domain::command::PaymentReference::new(PLACEHOLDER_REFERENCE).unwrap_or_default(),
+        payment: onsale_core::payment_reference::PaymentReference::new(PLACEHOLDER_REFERENCE).unwrap_or_default(),
         placed_at_ms,
         seats: SeatRuns::One(SeatRun { section: 0, count: 1, first: 0 }),
         state: OrderState::Cancelled,

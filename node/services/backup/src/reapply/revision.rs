@@ -5,9 +5,9 @@
 use std::sync::Arc;
 
 use anyhow::ensure;
-use onsale_domain::SectionPlanes::{General, Seated};
-use onsale_domain::plan::{PlanState, SectionStatus};
-use onsale_domain::state::SaleState;
+use onsale_core::seating::SectionPlanes::{General, Seated};
+use onsale_domain::event::sections::{PlanState, SectionStatus};
+use onsale_domain::sale::state::SaleState;
 
 use super::record::merge_value;
 use super::seats::{bits, cleared, rebuild_planes};

@@ -3,13 +3,12 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use onsale_domain::SectionPlanes::{General, Seated};
-use onsale_domain::after_sale::OCCUPIED;
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::order::OrderState;
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::state::SaleState;
-use onsale_domain::{Purpose, SectionPlanes};
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::order::OrderState;
+use onsale_core::outcome::SeatRun;
+use onsale_core::seating::SectionPlanes::{General, Seated};
+use onsale_core::seating::{OCCUPIED, Purpose, SectionPlanes};
+use onsale_domain::sale::state::SaleState;
 
 use super::LOST_ORDER_PURPOSE;
 use super::record::{PricedHold, Record, Versions};

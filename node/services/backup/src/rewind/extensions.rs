@@ -4,14 +4,14 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use onsale_cluster::map::UndoneChanges;
+use onsale_core::ids::OrderId;
 use onsale_domain::Sale;
-use onsale_domain::extensions::Extensions;
-use onsale_domain::ids::OrderId;
-use onsale_domain::organiser::Organiser;
-use onsale_domain::plan::{PlanState, SectionStatus};
-use onsale_domain::state::SaleState;
-use onsale_proto::log::v1::ScheduleSale;
+use onsale_domain::event::sections::{PlanState, SectionStatus};
+use onsale_domain::sale::extensions::Extensions;
+use onsale_domain::sale::organiser::Organiser;
+use onsale_domain::sale::state::SaleState;
+use onsale_log::v1::ScheduleSale;
+use onsale_map::UndoneChanges;
 use prost::Message as _;
 
 /// Applies the rules of a point-in-time restore to an actor. Returns the notes for an organiser.

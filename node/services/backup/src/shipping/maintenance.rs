@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
+use onsale_map::{GroupId, ROOT_GROUP};
 
 use super::plain_objects::PlainObjects;
 use super::{ErrorLog, Shared};

@@ -16,8 +16,8 @@ use futures::StreamExt as _;
 use onsale_cluster::GroupStatus;
 use onsale_cluster::machine::Committed;
 use onsale_cluster::node::LogPiece;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_proto::log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
+use onsale_log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
+use onsale_map::{GroupId, ROOT_GROUP};
 
 use super::{Shared, lock};
 use crate::claim::Claim;
@@ -332,7 +332,7 @@ impl Shipper {
 fn put_base(shared: &Shared, claim: &Claim, group: GroupId, min_index: u64) -> anyhow::Result<BaseSnapshot> {
     let _only_one_in_memory = lock(&shared.uploading);
     // Nodes of earlier releases verify snapshots too, and read only one object.
-    let has_parts = shared.cluster.map().log_level() >= onsale_cluster::level::SNAPSHOT_PARTS;
+    let has_parts = shared.cluster.map().log_level() >= onsale_map::level::SNAPSHOT_PARTS;
     let part_bytes = if has_parts { base::PART_BYTES } else { usize::MAX };
     let read = shared.cluster.snapshot_parts(group, part_bytes);
     let newest = shared.runtime.block_on(read)?;

@@ -5,7 +5,7 @@ use std::time::Instant;
 
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
-use onsale_cluster::types::ROOT_GROUP;
+use onsale_map::ROOT_GROUP;
 
 use super::{Shared, lock};
 use crate::claim::Claim;

@@ -3,16 +3,17 @@
 use onsale_actors::codec::{record, rules, venue};
 use onsale_api::gap::Line;
 use onsale_api::text::id_text;
-use onsale_cluster::map::sale_index;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::move_step::Step;
-use onsale_proto::log::v1::part::Body;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{Attributes, RowPlan, SeatPlan, SectionPlan, Venue};
+use onsale_domain::command::{Command, Request};
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::part::Body;
+use onsale_map::{GroupId, ROOT_GROUP, sale_index};
 use prost::Message as _;
 
 use super::*;
@@ -34,7 +35,7 @@ impl Fixture {
     /// appended to the cluster map's log, and the `steps` of a move to group 1's. Without them, the next free log
     /// indexes of groups 0, 1 and 2 are 6, 7 and 1.
     pub(crate) fn backup_with_sales(changes: Vec<(u64, Change)>, steps: Vec<(u64, Step)>) -> Fixture {
-        let (fixture, level) = (Fixture::new(), || onsale_cluster::level::to_proto(2).unwrap());
+        let (fixture, level) = (Fixture::new(), || onsale_map::level::to_proto(2).unwrap());
         let node = log::PutNode {
             node_id: 1,
             peer_address: "127.0.0.1:0".into(),
@@ -295,7 +296,7 @@ async fn user_who_changed_the_password_later_is_kept() {
     };
     let replace = log::ReplaceKey { before: Some(user("old").into()), after: Some(user("new").into()) };
     let changes = vec![
-        (START_MS, Change::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap())),
+        (START_MS, Change::RaiseLevel(onsale_map::level::to_proto(3).unwrap())),
         (START_MS, Change::PutKey(user("old"))),
         (LATER_MS, Change::ReplaceKey(replace)),
     ];

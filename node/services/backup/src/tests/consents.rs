@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::organiser::Query as _;
-use onsale_domain::organiser::customers::consents::{ListSubscribers, Source};
-use onsale_domain::organiser::customers::{Block, Update};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::vault::Envelope;
-use onsale_proto::log::v1 as log;
+use onsale_domain::customers::consents::{ListSubscribers, Source};
+use onsale_domain::customers::{Block, Update};
+use onsale_domain::orders::vault::Envelope;
+use onsale_domain::sale::organiser::Query as _;
+use onsale_log::v1 as log;
 use prost::Message as _;
 
 use super::Fixture;
@@ -46,10 +46,10 @@ async fn later_withdrawals_are_kept_even_behind_a_hole() {
     fixture.log(2, 100, [log::Entry { parts }.encode_to_vec().into()]);
     for (last, expected) in [(&changed, vec![4]), (&base, vec![1, 4])] {
         let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
-        let level = onsale_domain::Feature::Customers.level();
+        let level = onsale_core::features::Feature::Customers.level();
         for (groups, sale) in [(&mut state.groups, &base), (&mut state.later_groups, last)] {
             let group = groups.get_mut(&2).unwrap();
-            group.log_level = onsale_cluster::level::to_proto(level);
+            group.log_level = onsale_map::level::to_proto(level);
             group
                 .sales
                 .push(log::SaleSnapshot { sale_id, ..onsale_actors::codec::snapshot::write(&sale.export(), level) });
@@ -59,6 +59,6 @@ async fn later_withdrawals_are_kept_even_behind_a_hole() {
         let query = ListSubscribers { segment: None, after: None, count: 9 };
         let (active, _) = query.run_with_vault(restored.organiser().unwrap(), restored.vault());
         assert_eq!(Vec::from_iter(active.iter().map(|it| it.key)), expected);
-        assert!(onsale_domain::invariants::check(&restored).is_empty());
+        assert!(onsale_domain::sale::invariants::check(&restored).is_empty());
     }
 }

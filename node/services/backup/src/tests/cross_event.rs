@@ -7,14 +7,19 @@
 use std::sync::Arc;
 
 use onsale_api::text::id_text;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::order::OrderState;
+use onsale_core::payment_reference::PaymentReference;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::{Rebooking, TradeIn};
-use onsale_domain::command::{Command, CounterCart, HoldLine, PaymentReference, RebookStep, Service};
-use onsale_domain::ids::{ChannelId, HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::import::{ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step};
-use onsale_domain::order::OrderState;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::part::Body;
+use onsale_domain::administration::import::{
+    ImportedOrder, ImportedTicket, Item, Manifest, NO_HOME, Places, StagedPart, Step,
+};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::{RebookStep, Rebooking, TradeIn};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_log::v1 as log;
+use onsale_log::v1::part::Body;
 use prost::Message as _;
 
 use super::Fixture;
@@ -31,7 +36,7 @@ fn truncated_backup(logs: &Logs, ends: [usize; 3]) -> Fixture {
     let fixture = Fixture::new();
     fixture.log(0, 0, [bytes::Bytes::new()]);
     for ((group, log), end) in (1_u32..).zip(logs).zip(ends) {
-        let level = Body::RaiseLevel(onsale_cluster::level::to_proto(3).unwrap());
+        let level = Body::RaiseLevel(onsale_map::level::to_proto(3).unwrap());
         let opening = [(START_MS, level), (START_MS, creation()), command(START_MS, 1, Command::OpenSale)];
         let entry = |(at_ms, body): (u64, Body)| {
             let part = log::Part { sale_id: group.into(), at_ms, body: Some(body), ..Default::default() };
@@ -60,7 +65,7 @@ fn paid_orders<'a>(groups: impl Iterator<Item = &'a log::GroupSnapshot>) -> Vec<
     for sale in groups.map(sale) {
         let header = sale.after_sale_header();
         assert!(header.rebookings.is_empty() && header.imports.current.is_none());
-        assert!(onsale_domain::invariants::check(&sale).is_empty());
+        assert!(onsale_domain::sale::invariants::check(&sale).is_empty());
         let orders = sale.orders().filter(|it| it.state == OrderState::Paid);
         paid.extend(orders.map(|it| it.id.0));
     }
@@ -100,7 +105,7 @@ fn exchange_chain() -> Logs {
         });
         let begin = RebookStep::Begin {
             hold: HoldId(order.0),
-            price: onsale_domain::Money::new("", 0),
+            price: onsale_core::orders::Money::new("", 0),
             payment: PaymentReference::default(),
             rebooking: Box::new(Rebooking {
                 old_event: SaleId(old.into()),
@@ -237,7 +242,7 @@ fn imported_order(id: u64) -> Arc<Vec<Item>> {
 async fn import_and_its_undo_are_reinstated() {
     let (restored, _) = restore_truncated(&import(), [0; 3], START_MS).await;
     let (mut sale, id, event) = (sale(&restored.groups[&1]), 5, SaleId(1));
-    sale.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    sale.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
     let empty = sale.export();
     let parts = vec![StagedPart { event, batches: 1, orders: vec![OrderId(1)] }];
     let [_, _, imported, undone] = [

@@ -3,11 +3,12 @@
 use std::time::{Duration, Instant};
 
 use onsale_actors::codec::venue;
-use onsale_domain::command::{Command, HoldLine, PlaceHold};
-use onsale_domain::ids::{BuyerId, HoldId};
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::part::Body;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId};
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_domain::command::Command;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::part::Body;
 
 use super::carry_over::{START_MS, command, creation, map_entry, purchase, sale_entry};
 use super::mock_store::{Mock, config};
@@ -21,7 +22,7 @@ fn day_of_sales() -> Fixture {
     let Body::CreateSale(mut create) = creation() else { unreachable!() };
     let sections = vec![SectionPlan::General { capacity: 50_000, category: 0 }];
     create.venue = Some(venue::to_proto(&Venue { sections }));
-    let level = Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap());
+    let level = Body::RaiseLevel(onsale_map::level::to_proto(2).unwrap());
     let opening = [(START_MS, level), (START_MS, Body::CreateSale(create)), command(START_MS, 1, Command::OpenSale)];
     std::fs::remove_dir_all(fixture.dir.path().join("backup/group-1")).unwrap();
     // Group 1's log starts with these three entries, and each round below appends two more.
@@ -44,7 +45,7 @@ fn day_of_sales() -> Fixture {
     }
     // Idle groups are backed up too. A restore reads everything after the end of the shortest log a second time.
     let end_ms = START_MS + CHUNKS * 2_000;
-    let level = || onsale_cluster::level::to_proto(2).unwrap();
+    let level = || onsale_map::level::to_proto(2).unwrap();
     fixture.log_until(0, 6, end_ms, [map_entry((end_ms, Change::RaiseLevel(level())))]);
     fixture.log_until(2, 1, end_ms, [sale_entry((end_ms, Body::RaiseLevel(level())))]);
     fixture

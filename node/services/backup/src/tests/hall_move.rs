@@ -2,15 +2,18 @@
 
 use std::sync::Arc;
 
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request, Service};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::plan::PlanRevision;
-use onsale_domain::reseating::TicketMoves;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::sale::partner_feed::Update;
-use onsale_domain::venue::{SectionPlan, Venue};
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
+use onsale_domain::Sale;
+use onsale_domain::administration::plan::PlanRevision;
+use onsale_domain::administration::plan::reseating::TicketMoves;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::orders::partner_feed::Update;
 
 use crate::reapply::{Choices, Recording};
 
@@ -55,7 +58,7 @@ fn reinstated_move_keeps_ticket_numbers_venue_and_refund_offer() {
     assert_eq!(merged.tickets(order), sale.tickets(order));
     assert_eq!(merged.extensions().directory_entry, sale.extensions().directory_entry);
     assert!(merged.has_full_refund(order, 5));
-    let (mut cursor, mut date_changes) = (onsale_domain::OrderCursor::default(), 0);
+    let (mut cursor, mut date_changes) = (onsale_core::orders::OrderCursor::default(), 0);
     while let Some((next, update)) = merged.step_feed(PartnerId(1), cursor, merged.feed_end()) {
         date_changes += u32::from(matches!(update, Some(Update::DateChange(_))));
         cursor = next;

@@ -3,14 +3,16 @@
 //! A season ticket is bought and cancelled by two-phase commit, which its first event coordinates. `next_season_step`
 //! returns the coordinator's next step, whose `asks` are commands for the other events. Partner 0 is the system itself.
 
-use onsale_cluster::map::{Assignment, Move, MoveStage};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::order::OrderState;
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
 use onsale_domain::Sale;
-use onsale_domain::command::{Command, PaymentReference, Service};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use onsale_domain::order::OrderState;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::season::{SeasonStatus, StepReply};
-use onsale_proto::log::v1 as log;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::orders::season_part::SeasonStatus;
+use onsale_domain::packages::seasons::StepReply;
+use onsale_log::v1 as log;
+use onsale_map::{Assignment, Move, MoveStage};
 
 use super::carry_over::{COMPLETE_MS, EVENT, LATER_MS, POINT_MS, fence, purchase, sale_entry};
 use super::*;
@@ -49,7 +51,7 @@ async fn upgrade_that_the_root_log_lacks_is_reported() {
     let mut state = RestoreState::latest(&fixture.backup()).await.unwrap();
     let root = state.later_map.log_level();
     for (level, is_reported) in [(root, false), (root + 1, true)] {
-        state.later_groups.get_mut(&1).unwrap().log_level = onsale_cluster::level::to_proto(level);
+        state.later_groups.get_mut(&1).unwrap().log_level = onsale_map::level::to_proto(level);
         assert_eq!(converge::describe_lost_upgrade(&state).is_some(), is_reported);
     }
 }
@@ -97,7 +99,7 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
     let mut sales = season_histories(held.clone(), held).map(|history| {
         let is_sold = |sale: &Sale| sale.tickets(ORDER).is_ok() && sale.season(ORDER).unwrap().is_idle();
         let mut sale = history.into_iter().find(is_sold).unwrap();
-        sale.raise_level(onsale_cluster::level::HIGHEST);
+        sale.raise_level(onsale_map::level::HIGHEST);
         apply(&mut sale, PartnerId(0), Command::SetTicketSecret { secret: [1; 32] });
         sale
     });
@@ -179,7 +181,7 @@ async fn season_ticket_is_in_all_events_or_none_wherever_the_logs_end() {
             let chapters = onsale_actors::codec::snapshot::write(&sale.image().state(), 2).chapters;
             let state = log::GroupSnapshot {
                 sales: vec![log::SaleSnapshot { sale_id, chapters, ..Default::default() }],
-                log_level: onsale_cluster::level::to_proto(2),
+                log_level: onsale_map::level::to_proto(2),
                 ..Default::default()
             };
             (sale_id as u32, state)

@@ -5,11 +5,11 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{HoldId, OrderId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::vault::Envelope;
-use onsale_proto::log::v1::part::Body;
+use onsale_domain::orders::vault::Envelope;
+use onsale_log::v1::part::Body;
 
 use super::carry_over::{
     COMPLETE_MS, EVENT, LATER_MS, POINT_MS, START_MS, command, purchase, restore_options_at, sale_entry,
@@ -93,7 +93,7 @@ async fn latest_state_gets_its_time_contacts_and_holds_back() {
     let [sale, _] = finish_restore(&fixture, state, None, now_ms()).await;
     assert!(sale.now_ms() <= now_ms() && sale.hold(HoldId(3)).is_some());
     assert_eq!(sale.vault().live_count(), 2);
-    assert!(onsale_domain::invariants::check(&sale).is_empty());
+    assert!(onsale_domain::sale::invariants::check(&sale).is_empty());
 }
 
 #[tokio::test]
@@ -113,7 +113,7 @@ async fn point_in_provisional_time_excludes_later_orders() {
     let fixture = Fixture::backup_with_sales(Vec::new(), Vec::new());
     // The log's clock ran a year behind, until `SkipGap` moved it to the confirmed time.
     let (since_ms, to_ms) = (START_MS, COMPLETE_MS + YEAR_MS);
-    let raise = Body::RaiseLevel(onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap());
+    let raise = Body::RaiseLevel(onsale_map::level::to_proto(onsale_map::level::HIGHEST).unwrap());
     let skip = command(COMPLETE_MS, 13, Service::SkipGap { since_ms, to_ms }.into());
     fixture.log_until(1, 7, to_ms, [(COMPLETE_MS, raise), skip].map(sale_entry));
     fixture.log_until(0, 6, to_ms, [Bytes::new()]);

@@ -1,10 +1,10 @@
 //! Tests what a recovery does by itself: reinstating, reading the lost tail of a takeover, and continuing the backup.
 
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Phase;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::rejection::Phase;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
 
 use super::carry_over::{EVENT, LATER_MS, POINT_MS, START_MS, command, purchase, restore_options_at, sale_entry};
 use super::*;

@@ -11,17 +11,18 @@ use std::sync::Arc;
 use onsale_actors::codec::snapshot;
 use onsale_api::text::id_text;
 use onsale_api::transactions::DiscrepancyView;
-use onsale_cluster::level::HIGHEST;
+use onsale_core::hold_request::HoldLine;
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::order::OrderState;
+use onsale_core::outcome::Outcome;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::TradeIn;
-use onsale_domain::command::{Command, CounterCart, HoldLine, Service};
-use onsale_domain::exchange::Exchange;
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::order::OrderState;
-use onsale_domain::organiser::tills::Session;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::protocol::Work;
-use onsale_proto::log::v1 as log;
+use onsale_domain::box_office::tills::Session;
+use onsale_domain::command::{Command, Service, Work};
+use onsale_domain::exchanges::TradeIn;
+use onsale_domain::exchanges::between_events::Exchange;
+use onsale_domain::holds::cart::CounterCart;
+use onsale_log::v1 as log;
+use onsale_map::level::HIGHEST;
 
 use super::Fixture;
 use super::carry_over::{POINT_MS, START_MS, creation};
@@ -74,7 +75,7 @@ fn exchange(old: u64, new: u64) -> Service {
         ticket_types: vec![String::new()],
         hold: HoldId(new.into()),
         seller: PartnerId(0),
-        price: onsale_domain::Money::new("", 0),
+        price: onsale_core::orders::Money::new("", 0),
         by_buyer: false,
         payment: Default::default(),
     });
@@ -85,7 +86,7 @@ fn exchange(old: u64, new: u64) -> Service {
 fn pack(sales: &Sales) -> Groups {
     let groups = sales.iter().map(|(id, sale)| log::GroupSnapshot {
         sales: vec![log::SaleSnapshot { sale_id: id.0, ..snapshot::write(&sale.export(), HIGHEST) }],
-        log_level: onsale_cluster::level::to_proto(HIGHEST),
+        log_level: onsale_map::level::to_proto(HIGHEST),
         ..Default::default()
     });
     (1..).zip(groups).collect()
@@ -139,7 +140,7 @@ fn history() -> Vec<Groups> {
 fn paid(sales: &Sales) -> Vec<u128> {
     for (id, sale) in sales {
         assert_eq!(sale.pending_work(*id).next(), None);
-        assert_eq!(onsale_domain::invariants::check(sale), []);
+        assert_eq!(onsale_domain::sale::invariants::check(sale), []);
     }
     let orders = sales.values().flat_map(Sale::orders);
     orders.filter(|it| it.state == OrderState::Paid && it.id.0 < 10).map(|it| it.id.0).collect()
@@ -283,7 +284,7 @@ fn lost_part_of_a_reversed_exchange_names_the_difference_paid() {
     let (id, record) = protocol.transactions().next().unwrap();
     let (id, mut record) = (*id, record.clone());
     if let Work::Exchange(work) = &mut Arc::make_mut(&mut record.plan).work {
-        work.exchange.price = onsale_domain::Money::new("EUR", 6_000);
+        work.exchange.price = onsale_core::orders::Money::new("EUR", 6_000);
         (work.exchange.trade_in.total, work.exchange.trade_in.credit) = (6_000, 5_000);
     }
     protocol.closed.insert(id, record);
@@ -307,7 +308,7 @@ fn lost_event_is_reported_until_dismissed() {
 
 #[tokio::test]
 async fn organiser_from_after_the_restore_point_keeps_its_cash_sessions() {
-    let raise = log::map_change::Change::RaiseLevel(onsale_cluster::level::to_proto(HIGHEST).unwrap());
+    let raise = log::map_change::Change::RaiseLevel(onsale_map::level::to_proto(HIGHEST).unwrap());
     let fixture = Fixture::backup_with_sales(vec![(START_MS, raise)], Vec::new());
     let mut restore = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
     let (id, mut sale) = (SaleId::of_organiser("Opera", 0), Sale::named_organiser("Opera", 1).unwrap());

@@ -2,17 +2,17 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::outcome::Outcome;
+use onsale_core::price::List;
+use onsale_core::rejection::Phase;
+use onsale_core::rules::SaleRules;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::List;
-use onsale_domain::rejection::Phase;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::schedule::Schedule;
-use onsale_domain::vault::Terms;
-use onsale_proto::log::v1 as log;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_domain::event::schedule::Schedule;
+use onsale_domain::orders::vault::Terms;
+use onsale_log::v1 as log;
+use onsale_log::v1::map_change::Change;
 
 use super::carry_over::{COMPLETE_MS, EVENT, POINT_MS, START_MS, purchase, sale_entry};
 use super::*;
@@ -25,7 +25,7 @@ struct Scenario(RestoreState);
 
 impl Scenario {
     async fn new() -> Scenario {
-        let level = onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST);
+        let level = onsale_map::level::to_proto(onsale_map::level::HIGHEST);
         let raise = (START_MS, Change::RaiseLevel(level.clone().unwrap()));
         let fixture = Fixture::backup_with_sales(vec![raise], Vec::new());
         let mut state = RestoreState::at(&fixture.backup(), POINT_MS).await.unwrap();
@@ -33,7 +33,7 @@ impl Scenario {
             group.log_level.clone_from(&level);
         }
         let mut case = Scenario(state);
-        case.edit(BEFORE, |sale| sale.raise_level(onsale_cluster::level::HIGHEST));
+        case.edit(BEFORE, |sale| sale.raise_level(onsale_map::level::HIGHEST));
         case
     }
 
@@ -98,7 +98,7 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
     for (_, pin) in coordinator.next_season_step(OrderId(9)).unwrap().asks {
         apply(&mut participant, PartnerId(0), pin.into());
     }
-    participant.raise_level(onsale_cluster::level::HIGHEST);
+    participant.raise_level(onsale_map::level::HIGHEST);
     let mut case = Scenario::new().await;
     case.edit(LATER, |sale| sale.clone_from(&participant));
     let Scenario(mut state) = case;
@@ -120,7 +120,8 @@ async fn unfinished_season_ticket_keeps_its_recorded_part_and_later_order_number
 
 #[tokio::test]
 async fn later_plan_is_undone_and_comes_back_with_its_orders() {
-    use onsale_domain::plan::{PlanRevision, SectionStatus};
+    use onsale_domain::administration::plan::PlanRevision;
+    use onsale_domain::event::sections::SectionStatus;
     let revise = |sale: &mut Sale, layout: u8| {
         let mut revision =
             PlanRevision { venue: sale.venue().clone(), layout: Arc::new(vec![layout]), ..PlanRevision::default() };
@@ -168,14 +169,14 @@ async fn later_plan_is_undone_and_comes_back_with_its_orders() {
 
 #[tokio::test]
 async fn reinstated_payments_have_their_platform_fee_once() {
-    use onsale_domain::ledger::holders::{Holding, PlatformFee};
-    let provider = onsale_domain::price::ShortString::new("stripe").unwrap();
+    use onsale_domain::money::ledger::holders::{Holding, PlatformFee};
+    let provider = onsale_core::price::ShortString::new("stripe").unwrap();
     let pay = |sale: &mut Sale, order: u8| {
-        let reference = onsale_domain::command::PaymentReference::new(&[order]).unwrap();
+        let reference = onsale_core::payment_reference::PaymentReference::new(&[order]).unwrap();
         let command = Command::RecordCharge {
             order: OrderId(order.into()),
-            charge: Box::new(onsale_domain::ChargeName { provider, reference }),
-            money: onsale_domain::Money::new("EUR", 1_000),
+            charge: Box::new(onsale_core::orders::ChargeName { provider, reference }),
+            money: onsale_core::orders::Money::new("EUR", 1_000),
             is_open: false,
         };
         apply(sale, PartnerId(0), command);
@@ -202,7 +203,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
         }
         let (merged, _) = recording.unwrap().merge(&restored.export(), &Default::default(), 0).unwrap();
         let mut balances = merged.ledger().balances();
-        let fees = balances.find(|leg| leg.account == onsale_domain::ledger::Account::FeeIncome);
+        let fees = balances.find(|leg| leg.account == onsale_domain::money::ledger::Account::FeeIncome);
         assert_eq!(fees.map(|leg| leg.amount), Some(-60));
         assert_eq!(merged.extensions().holders, sale.extensions().holders);
     }
@@ -211,7 +212,7 @@ async fn reinstated_payments_have_their_platform_fee_once() {
 #[tokio::test]
 async fn later_plan_comes_back_without_orders_unless_it_was_replaced() {
     let revise = |sale: &mut Sale, layout: u8| {
-        let revision = Arc::new(onsale_domain::plan::PlanRevision {
+        let revision = Arc::new(onsale_domain::administration::plan::PlanRevision {
             venue: sale.venue().clone(),
             layout: Arc::new(vec![layout]),
             retired_seats: vec![SeatRef { section: 0, seat: 3 }],
@@ -245,13 +246,14 @@ fn removal() -> Change {
 fn prices(amount: i64, codes: &[&str]) -> Command<'static> {
     let mut list = List::plain(&[amount]);
     list.types[0].audience.codes = codes.iter().map(|code| code.to_string()).collect();
-    Command::SetPrices(Arc::new(onsale_domain::PriceList { list, source: String::new() }))
+    Command::SetPrices(Arc::new(onsale_core::orders::PriceList { list, source: String::new() }))
 }
 
 #[tokio::test]
 async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
-    use onsale_domain::command::{CounterCart, HoldLine};
-    use onsale_domain::season::renewal::{Offer, Period};
+    use onsale_core::hold_request::HoldLine;
+    use onsale_domain::holds::cart::CounterCart;
+    use onsale_domain::packages::seasons::renewal::{Offer, Period};
     let (seat, hold, order) = (SeatRef { section: 0, seat: 3 }, HoldId(9), OrderId(9));
     let offer = |until_ms| {
         Command::from(Service::OfferRenewals {
@@ -264,7 +266,7 @@ async fn renewal_is_reinstated_while_its_seat_is_still_kept() {
         seats: vec![seat],
         ..CounterCart::default()
     });
-    let (buyer, code) = (onsale_domain::ids::BuyerId(9), Period::default().code(order));
+    let (buyer, code) = (onsale_core::ids::BuyerId(9), Period::default().code(order));
     let mut case = Scenario::new().await;
     case.send(BEFORE, offer(u64::MAX));
     case.send(LATER, Service::HoldRenewal { hold, buyer, code, cart }.into());
@@ -426,7 +428,7 @@ async fn longer_retention_is_kept_and_a_shorter_one_is_undone() {
 #[tokio::test]
 async fn orders_after_an_upgrade_are_recorded() {
     use super::carry_over::{LATER_MS, restore_options_at, sale_entry};
-    let level = || onsale_cluster::level::to_proto(onsale_cluster::level::HIGHEST).unwrap();
+    let level = || onsale_map::level::to_proto(onsale_map::level::HIGHEST).unwrap();
     let fixture = Fixture::backup_with_sales(vec![(LATER_MS, Change::RaiseLevel(level()))], Vec::new());
     let raise = log::part::Body::RaiseLevel(level());
     fixture.log(1, 7, [sale_entry((LATER_MS, raise))]);

@@ -1,7 +1,7 @@
 //! Tests the retention and verification of pictures.
 
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{MapChange, MapEntry, PutUpload};
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{MapChange, MapEntry, PutUpload};
 use prost::Message as _;
 
 use super::*;
@@ -10,7 +10,7 @@ use crate::uploads::{object_name, prune, verify};
 #[tokio::test]
 async fn deleted_picture_is_kept_and_verified_until_its_restore_points_expire() {
     let fixture = Fixture::new();
-    let (store, id) = (&fixture.store, onsale_cluster::uploads::id_of("", b"picture"));
+    let (store, id) = (&fixture.store, onsale_map::pictures::id_of("", b"picture"));
     let object = object_name(&id);
     let change = Some(Change::PutUpload(PutUpload { id, file_bytes: 7, ..PutUpload::default() }));
     let entry = MapEntry { changes: vec![MapChange { change, ..MapChange::default() }] };

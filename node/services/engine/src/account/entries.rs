@@ -3,11 +3,12 @@
 //! An ID is a hash of the fact, not of its place in the feed. After a restore, a fact that survived therefore keeps its
 //! ID, and a new one never gets that of a lost one. Partners store IDs, so the hashes must not change.
 
-use onsale_domain::sale::partner_feed::{OrderUpdate, Update};
-use onsale_domain::stored::Stored as _;
-use onsale_domain::{OrderCursor, Sale};
+use onsale_account_proto::GroupPosition;
+use onsale_core::orders::OrderCursor;
+use onsale_core::stored::Stored as _;
+use onsale_domain::Sale;
+use onsale_domain::orders::partner_feed::{OrderUpdate, Update};
 use onsale_proto::channel::v1::{FeedCheckIn, FeedDateChange, FeedEntry, FeedEntryKind as Kind, FeedRefund};
-use onsale_proto::cluster::v1::GroupPosition;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_128_with_seed};
 
 use crate::order_message::{extras, order_message};

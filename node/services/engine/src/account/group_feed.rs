@@ -5,12 +5,13 @@
 
 use std::time::Duration;
 
+use onsale_account_proto::{AccountPart, FeedQuery, GroupPosition};
 use onsale_actors::codec::answer::FailureReason::{self, NoLeader};
 use onsale_cluster::Cluster;
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::{OrderCursor, Sale};
-use onsale_proto::cluster::v1::{AccountPart, FeedQuery, GroupPosition};
+use onsale_core::ids::PartnerId;
+use onsale_core::orders::OrderCursor;
+use onsale_domain::Sale;
+use onsale_map::GroupId;
 use prost::Message as _;
 use tokio::time::Instant;
 use xxhash_rust::xxh3::xxh3_64;

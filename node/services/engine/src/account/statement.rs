@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::ops::Range;
 
+use onsale_account_proto::{AccountPart, AccountQuery, EventPeriod};
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason::{self, DeadlinePassed, NoLeader, SaleFrozen};
 use onsale_actors::sale::ReadFailure;
@@ -10,13 +11,11 @@ use onsale_api::accounting::LocalPeriod;
 use onsale_api::ledger::statement::{PartnerSums, line, totals};
 use onsale_api::performance::zone_of;
 use onsale_api::time_zone::Zone;
-use onsale_cluster::map::{Map, SaleEntry, SaleState};
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::{PartnerId, SaleId};
-use onsale_domain::ledger;
-use onsale_domain::sale::partner_money::PartnerSummary;
+use onsale_core::ids::{PartnerId, SaleId};
+use onsale_domain::money::ledger;
+use onsale_domain::money::partner_money::PartnerSummary;
+use onsale_map::{GroupId, Map, SaleEntry, SaleState};
 use onsale_proto::channel::v1::{StatementAmounts, StatementLine};
-use onsale_proto::cluster::v1::{AccountPart, AccountQuery, EventPeriod};
 use tokio::time::{Instant, sleep};
 
 use super::{Account, AccountError, PATIENCE, RETRY_DELAY, ask_leader, started_cluster};
@@ -38,7 +37,7 @@ impl Account {
         let period_ms = crate::timeline::in_any_zone(in_zone(period, &Zone::default())?);
         let cluster = started_cluster(router)?;
         let (map, mut pending) = (cluster.map(), Vec::new());
-        if cluster.is_stale(onsale_cluster::types::ROOT_GROUP) {
+        if cluster.is_stale(onsale_map::ROOT_GROUP) {
             return Err(AccountError::Failed(NoLeader));
         }
         let mut organisers = BTreeMap::new();

@@ -2,10 +2,10 @@
 
 use std::ops::RangeInclusive;
 
+use onsale_core::ids::PartnerId;
+use onsale_core::price::ShortString;
 use onsale_domain::Sale;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::ledger::Account;
-use onsale_domain::price::ShortString;
+use onsale_domain::money::ledger::Account;
 
 use super::order_filter::OrderFilter;
 

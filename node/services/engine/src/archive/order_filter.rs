@@ -8,11 +8,11 @@ use std::ops::{Range, RangeInclusive};
 
 use onsale_api::privacy::{Person, normalize};
 use onsale_api::requests::parse_partner_key;
+use onsale_core::ids::OrderId;
+use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
-use onsale_domain::after_sale::TicketIndexKey;
-use onsale_domain::ids::OrderId;
-use onsale_domain::import::barcode_key;
-use onsale_domain::venue::SectionPlan;
+use onsale_domain::administration::import::barcode_key;
+use onsale_domain::orders::TicketIndexKey;
 use onsale_tickets::{CodeError, CodeKeys, TicketId};
 use onsale_units::text::person::{self, Terms};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
@@ -67,7 +67,7 @@ fn contact_hashes(name: &str, phone: &str) -> Vec<u64> {
 }
 
 fn typed_words(text: &str) -> impl Iterator<Item = u64> {
-    let words = normalize::words(text).take(onsale_domain::vault::WORDS_MAX - 1);
+    let words = normalize::words(text).take(onsale_domain::orders::vault::WORDS_MAX - 1);
     words.map(|word| Kind::Word.hash(normalize::fold_text(&word)))
 }
 

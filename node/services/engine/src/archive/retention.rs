@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 
 use onsale_domain::Sale;
-use onsale_domain::command::TextTerm;
+use onsale_domain::customers::privacy::TextTerm;
 
 /// Determines when a sale's earliest personal data expires, even if the event is rescheduled in the cluster map.
 pub struct Expiries {

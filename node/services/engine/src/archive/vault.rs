@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
-use onsale_domain::organiser::customers::Mirror;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::{Tag, Tags, Vault};
-use onsale_proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
+use onsale_domain::customers::Mirror;
+use onsale_domain::orders::vault::{Tag, Tags, Vault};
+use onsale_log::peer::v1::{FindEnvelopesRequest, FindEnvelopesResponse};
 
 /// One page of search results, or `None` if the leader is unreachable or the sale is frozen.
 pub(crate) type Page = Option<Result<FindEnvelopesResponse, Rejection>>;

@@ -4,11 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::RangeInclusive;
 
 use jiff::civil::Date;
-use onsale_cluster::map::{Map, SaleState};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::{Map, SaleState};
 use onsale_proto::channel::v1::{EventOrder, EventPhase, SearchEventsRequest};
-use onsale_units::Message;
-use onsale_units::text;
+use onsale_units::{Message, text};
 
 use super::Hit;
 use super::words::{Documents, Words};
@@ -319,8 +318,8 @@ fn parse_day(field: &'static str, text: &str) -> Result<Option<Date>, InvalidFie
 mod tests {
     use std::sync::Arc;
 
+    use onsale_log::v1::{ListedText, PutListing};
     use onsale_proto::channel::v1::PriceRange;
-    use onsale_proto::log::v1::{ListedText, PutListing};
 
     use super::*;
 

@@ -7,8 +7,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use futures::FutureExt as _;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::FindEvents;
+use onsale_core::ids::SaleId;
+use onsale_domain::customers::FindEvents;
 use tokio::time::{Instant, timeout_at};
 
 use super::{Customers, address_key, run_all};

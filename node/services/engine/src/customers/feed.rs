@@ -10,12 +10,12 @@ use std::time::Duration;
 use futures::FutureExt as _;
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_cluster::types::GroupId;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::{BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates};
-use onsale_domain::rejection::Rejection;
+use onsale_domain::customers::{BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates};
+use onsale_map::GroupId;
 use tokio::task::yield_now;
 use tokio::time::sleep;
 

@@ -7,10 +7,10 @@ use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::{FindContacts, Key, KeyRange, NodeCall};
-use onsale_domain::organiser::mailings::{Events, Filter, Holder, Holders};
-use onsale_domain::stored::Stored as _;
+use onsale_core::ids::SaleId;
+use onsale_core::stored::Stored as _;
+use onsale_domain::customers::mailings::{Events, Filter, Holder, Holders};
+use onsale_domain::customers::{FindContacts, Key, KeyRange, NodeCall};
 
 use super::{Customers, Unavailable, read_failed, retry, run_all};
 use crate::routing::Router as _;

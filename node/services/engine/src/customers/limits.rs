@@ -1,18 +1,19 @@
-//! Applies the limits per buyer that one event cannot count alone. See `onsale_domain::buyer_limits::elsewhere`.
+//! Applies the limits per buyer that one event cannot count alone. See `onsale_domain::holds::buyer_limits::elsewhere`.
 
 use std::time::Duration;
 
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_domain::buyer_limits::Inbox;
-use onsale_domain::buyer_limits::elsewhere::{Demand, Purchase, Usage};
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::{FindCustomers, Lookup, NodeCall};
-use onsale_domain::organiser::offers::ListOffers;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::{Feature, Sale};
+use onsale_core::features::Feature;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
+use onsale_domain::Sale;
+use onsale_domain::customers::{FindCustomers, Lookup, NodeCall};
+use onsale_domain::holds::buyer_limits::Inbox;
+use onsale_domain::holds::buyer_limits::elsewhere::{Demand, Purchase, Usage};
+use onsale_domain::promotions::shared_codes::offers::ListOffers;
 use tokio::time::timeout;
 
 use super::{Customers, Unavailable, address_key, belongs_to, read_failed, run_all};

@@ -7,13 +7,14 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_domain::check_in::Reason;
-use onsale_domain::ids::{ChannelId, HoldId, PartnerId, SaleId};
-use onsale_domain::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
-use onsale_domain::organiser::customers::{Customer, Key, Lookup, NodeCall};
-use onsale_domain::rejection::Phase;
-use onsale_domain::stored::Stored;
-use onsale_domain::{Sale, Ticket};
+use onsale_core::check_in::Reason;
+use onsale_core::ids::{ChannelId, HoldId, PartnerId, SaleId};
+use onsale_core::rejection::Phase;
+use onsale_core::stored::Stored;
+use onsale_core::ticket::Ticket;
+use onsale_domain::Sale;
+use onsale_domain::customers::{Customer, Key, Lookup, NodeCall};
+use onsale_domain::promotions::memberships::{Card, CardSelection, CardStatus, ListPlans, Member, PlanCards};
 use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
@@ -235,7 +236,9 @@ fn select(
 /// Returns `None` if the text is not of this plan.
 fn ticket_with_code(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Result<Ticket, Reason>> {
     let signed = sale.ticket_secret().and_then(|secret| EventKey::new(event_id, secret).verify(text, now_ms).ok());
-    let claim = signed.map(Claim::Code).or_else(|| Claim::imported_in(sale, onsale_domain::import::barcode_key(text)));
+    let claim = signed
+        .map(Claim::Code)
+        .or_else(|| Claim::imported_in(sale, onsale_domain::administration::import::barcode_key(text)));
     let (number, code) = match claim {
         Some(Claim::Code(code)) => (code.ticket.number, Some(code)),
         Some(Claim::Number(number)) => (number, None),

@@ -5,10 +5,10 @@ use std::sync::Arc;
 
 use onsale_actors::codec::answer::FailureReason;
 use onsale_api::privacy::Field;
+use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::{Contact, Selection, Viewer};
-use onsale_domain::vault::Tag;
+use onsale_domain::customers::{Contact, Selection, Viewer};
+use onsale_domain::orders::vault::Tag;
 use onsale_units::text::person::Terms;
 
 use super::read_failed;

@@ -8,11 +8,11 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
+use onsale_core::ids::SaleId;
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
-use onsale_domain::ids::SaleId;
-use onsale_domain::organiser::customers::NodeCall;
-use onsale_domain::organiser::customers::tags::{Buyers, Rule, Segment, Tag, TagId, TicketFilter};
-use onsale_domain::stored::Stored as _;
+use onsale_domain::customers::NodeCall;
+use onsale_domain::customers::tags::{Buyers, Rule, Segment, Tag, TagId, TicketFilter};
 use onsale_units::text::fold;
 use tokio::time::Instant;
 

@@ -8,8 +8,8 @@ use bytes::Bytes;
 use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::record::{self, Records};
 use onsale_api::feature_flags::Behaviour;
-use onsale_cluster::map::FEATURE_FLAGS_MAX;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::FEATURE_FLAGS_MAX;
 use tokio::time::Instant;
 
 use super::{Buyer, FeatureFlag, FeatureFlags};

@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 
-use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer as Controller, LoadSample};
+use onsale_core::waiting_room::pace::{AdmissionLimits, AdmissionPacer as Controller, LoadSample};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 

@@ -178,7 +178,7 @@ fn set(gauges: &[Gauge; 3], band: PredictionInterval<f64>) {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::rejection::Phase;
+    use onsale_core::rejection::Phase;
 
     use super::*;
     use crate::forecast::{Outlook, Sample};

@@ -7,8 +7,8 @@ use std::sync::{Mutex, MutexGuard, PoisonError};
 
 use onsale_actors::sale::SaleStats;
 use onsale_actors::size::Size;
-use onsale_domain::ids::SaleId;
-use onsale_domain::rejection::Phase;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Phase;
 use tokio::time::Instant;
 
 use super::curve::Sample;

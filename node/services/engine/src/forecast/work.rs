@@ -6,7 +6,7 @@ use std::time::{Duration, Instant};
 
 use onsale_cluster::Cluster;
 use onsale_cluster::components::WallClock;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 
 use super::store::target_times;
 use super::{ForecastMetrics, ForecastStore, Forecaster};

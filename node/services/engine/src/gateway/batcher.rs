@@ -8,7 +8,7 @@ use std::sync::{Arc, Mutex, PoisonError};
 use bytes::Bytes;
 use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::answer::{self, Answer};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant, timeout_at};

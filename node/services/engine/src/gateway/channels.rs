@@ -3,8 +3,8 @@
 
 use std::sync::OnceLock;
 
+use onsale_core::ids::ChannelId;
 use onsale_domain::command::MetricCategory;
-use onsale_domain::ids::ChannelId;
 use prometheus::{IntCounter, IntCounterVec, Registry, register_int_counter_vec_with_registry};
 
 use super::commands::{Outcome, Tally};

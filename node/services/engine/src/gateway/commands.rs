@@ -131,7 +131,7 @@ impl Tally {
 #[cfg(test)]
 mod tests {
     use onsale_actors::codec::record::{Header, put_header};
-    use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
+    use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 
     use super::*;
 

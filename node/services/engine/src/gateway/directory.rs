@@ -1,8 +1,8 @@
 //! The interface through which the gateway locates sales and reaches other nodes.
 
 use onsale_actors::calls::Calls;
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::NodeId;
 use tonic::body::Body;
 use tonic::codegen::http;
 use tower::util::{BoxCloneSyncService, ServiceExt as _};

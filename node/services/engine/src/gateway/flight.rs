@@ -19,9 +19,9 @@ use onsale_actors::calls::{AnswerReceiver, CallIds, Calls};
 use onsale_actors::codec::answer;
 use onsale_actors::codec::record::{self, Records};
 use onsale_auth::bugs::{Bug, planted};
-use onsale_cluster::types::NodeId;
+use onsale_core::ids::{ChannelId, SaleId};
 use onsale_domain::command::MetricCategory;
-use onsale_domain::ids::{ChannelId, SaleId};
+use onsale_map::NodeId;
 use tokio::time::Instant;
 
 use super::Gateway;

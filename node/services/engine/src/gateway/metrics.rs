@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
+use onsale_core::ids::ChannelId;
 use onsale_domain::command::MetricCategory;
-use onsale_domain::ids::ChannelId;
 use prometheus::{
     IntCounter, IntGauge, Registry, register_int_counter_vec_with_registry, register_int_counter_with_registry,
     register_int_gauge_with_registry,

@@ -10,11 +10,11 @@ use bytes::Bytes;
 use onsale_actors::calls::AnswerReceiver;
 use onsale_actors::codec::answer::{self, Answer};
 use onsale_actors::codec::record::{self, Records};
-use onsale_cluster::types::NodeId;
+use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
+use onsale_core::outcome::Done;
+use onsale_core::rejection::Rejection;
 use onsale_domain::command::{Command, CommandKind, Request};
-use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
-use onsale_domain::outcome::Done;
-use onsale_domain::rejection::Rejection;
+use onsale_map::NodeId;
 use tokio::sync::mpsc;
 use tokio::time::Instant;
 

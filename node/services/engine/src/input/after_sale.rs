@@ -2,11 +2,14 @@
 //! *place* is a ticket's position in its order. `unsealed` validates a request's personal data, and returns a
 //! placeholder for its encrypted form.
 
-use onsale_domain::TicketNumber;
-use onsale_domain::after_sale::{Deal, TEXT_MAX, voucher_key};
-use onsale_domain::command::{Command, MakeDeal, Payer, PaymentReference, Service};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::price::{ShortString, TICKETS_MAX};
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{ShortString, TICKETS_MAX};
+use onsale_core::ticket::TicketNumber;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::sale::after_sale::{TEXT_MAX, voucher_key};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::make_deal_request::Deal as DealKind;
 use onsale_proto::channel::v1::{
@@ -95,7 +98,7 @@ impl Violations {
         }
         // One run over the limit is enough for the sale to reject the command.
         let runs = request.seats.iter().take(TICKETS_MAX + 1);
-        let seats = runs.map(|run| onsale_domain::outcome::SeatRun {
+        let seats = runs.map(|run| onsale_core::outcome::SeatRun {
             section: self.section("exchange.seats", run.section),
             count: self.quantity("exchange.seats", run.count),
             first: run.first,

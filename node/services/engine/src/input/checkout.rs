@@ -2,12 +2,12 @@
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::NewAnswer;
-use onsale_domain::after_sale::Deal;
-use onsale_domain::check_in::normalize_name;
+use onsale_core::check_in::normalize_name;
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::stored::Stored as _;
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::CHECKOUT_HOLDERS_MAX;
+use onsale_domain::orders::vault::CHECKOUT_HOLDERS_MAX;
 use onsale_proto::channel::v1 as pb;
 
 use super::{CommandBuffers, Refused, ToRecord, Violations};

@@ -2,9 +2,9 @@
 
 use onsale_actors::codec::command::options::{CODES_MAX, TYPES_MAX};
 use onsale_actors::codec::command::place_hold::{LINES_MAX, SEATS_MAX, SECTIONS_MAX};
-use onsale_domain::command::{CategoryChoice, HoldLine};
-use onsale_domain::ids::SeatRef;
-use onsale_domain::price::{PurchaseOptions, ShortString, TicketChoice};
+use onsale_core::hold_request::{CategoryChoice, HoldLine};
+use onsale_core::ids::SeatRef;
+use onsale_core::price::{PurchaseOptions, ShortString, TicketChoice};
 use onsale_proto::channel::v1::hold_line::Line;
 use onsale_proto::channel::v1::{BestAvailable, ChosenSeats, GeneralAdmission, PlaceHoldRequest, TicketCount, Trip};
 

@@ -4,9 +4,9 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::{OptIn, Person};
-use onsale_domain::check_in::normalize_name;
+use onsale_core::check_in::normalize_name;
 use onsale_domain::command::Command;
-use onsale_domain::vault::Envelope;
+use onsale_domain::orders::vault::Envelope;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::{AskReminderRequest, DescribeOrderRequest, DescribeTicketRequest, GiveTicketRequest};
 

@@ -3,10 +3,13 @@
 
 use onsale_actors::codec::command::place_hold::SEATS_MAX;
 use onsale_auth::captcha::TOKEN_BYTES_MAX;
-use onsale_domain::command::{ChangeHold, Command, PaymentReference, PlaceHold};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::outcome::{SeatRun, SeatRuns};
-use onsale_domain::price::ShortString;
+use onsale_core::hold_request::PlaceHold;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::Command;
+use onsale_domain::holds::ChangeHold;
 use onsale_proto::channel::v1::{
     CancelOrderRequest, ChangeHoldRequest, ConfirmHoldRequest, ExtendHoldRequest, JoinRequest, LeaveRequest,
     PlaceHoldRequest, ReissueTicketRequest, ReleaseHoldRequest, ReleaseSeatsRequest, StartPaymentRequest,

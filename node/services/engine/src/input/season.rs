@@ -1,9 +1,11 @@
 //! Converts `SeasonService` requests to commands.
 
-use onsale_domain::command::{Command, CounterCart, PaymentReference, Service};
-use onsale_domain::ids::{HoldId, OrderId, SaleId};
-use onsale_domain::price::ShortString;
-use onsale_domain::season::EVENTS_MAX;
+use onsale_core::ids::{HoldId, OrderId, SaleId};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::{Command, Service};
+use onsale_domain::holds::cart::CounterCart;
+use onsale_domain::protocol::EVENTS_MAX;
 use onsale_proto::channel::v1::{
     CancelSeasonRequest, ConfirmSeasonRequest, PlaceHoldRequest, StartPaymentRequest, StartSeasonPaymentRequest,
 };

@@ -2,8 +2,8 @@
 
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::command::place_hold::{LINES_MAX, SECTIONS_MAX};
-use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId, SeatRef};
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, OrderId, SeatRef};
 use onsale_proto::channel::v1::hold_line::Line;
 use onsale_proto::channel::v1::{
     BestAvailable, ChosenSeats, ConfirmHoldRequest, GeneralAdmission, HoldLine as LineMessage, PlaceHoldRequest,

@@ -5,15 +5,15 @@ use std::sync::{Arc, LazyLock};
 
 use onsale_api::privacy::Person;
 use onsale_api::text::id_text;
-use onsale_cluster::map::Map;
-use onsale_domain::after_sale::InvoiceItem;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId, SeatRef};
-use onsale_domain::invoicing::{Document, Draft, Heading, Seller, Source, customer_digest};
-use onsale_domain::organiser::invoices::{History, Record};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::sale::PriceWithList;
-use onsale_domain::vault::{Envelope, Tags};
-use onsale_domain::{BankTransfer, Sale};
+use onsale_core::ids::{OrderId, PartnerId, SaleId, SeatRef};
+use onsale_core::orders::BankTransfer;
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
+use onsale_domain::event::PriceWithList;
+use onsale_domain::money::invoicing::archive::{History, Record};
+use onsale_domain::money::invoicing::{Document, Draft, Heading, InvoiceItem, Seller, Source, customer_digest};
+use onsale_domain::orders::vault::{Envelope, Tags};
+use onsale_map::Map;
 use onsale_proto::channel::v1::SeatMap;
 
 use super::event_copy;

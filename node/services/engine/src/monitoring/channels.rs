@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_domain::ids::ChannelId;
+use onsale_core::ids::ChannelId;
 use prometheus::{IntGauge, IntGaugeVec, Opts, Registry};
 
 /// The number of channels that get their own series.

@@ -11,18 +11,17 @@ use std::collections::BTreeMap;
 
 use onsale_actors::sale::SaleStats;
 use onsale_actors::size::Size;
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::ChannelId;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::VisitorCounts;
+use onsale_core::ids::ChannelId;
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::VisitorCounts;
+use onsale_map::GroupId;
 use prometheus::{IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry, register_int_gauge_with_registry};
 
 use self::sales::{SaleGauges, SaleMetrics, SaleTotals};
+pub use self::waiting_room::AdmissionRates;
 use self::waiting_room::{RoomGauges, RoomMetrics, RoomTotals};
 use super::channels::ChannelMetrics;
 use super::stalls::AdmissionBlocker;
-
-pub use self::waiting_room::AdmissionRates;
 
 const PHASES: [&str; 3] = ["open", "paused", "closed"];
 

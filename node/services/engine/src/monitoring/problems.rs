@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::time::Instant;
 
 use super::stalls::AdmissionBlocker;

@@ -12,8 +12,8 @@ use onsale_actors::Sales;
 use onsale_actors::sale::{SaleHandle, StatsReading};
 use onsale_actors::sales::sweep::led_groups;
 use onsale_cluster::Cluster;
-use onsale_cluster::types::{GroupId, ROOT_GROUP};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::{GroupId, ROOT_GROUP};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::metrics::{AdmissionRates, LeaderMetrics, PreviousPoll, Totals};

@@ -4,8 +4,8 @@
 use std::time::Duration;
 
 use onsale_actors::sale::RoomView;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::RoomPhase;
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::RoomPhase;
 use tokio::time::Instant;
 
 /// A room counts as stalled only after at least this long, whatever its target rate.
@@ -115,7 +115,7 @@ fn grace(target_per_1000_s: u64) -> Duration {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::waiting_room::VisitorCounts;
+    use onsale_core::waiting_room::VisitorCounts;
 
     use super::*;
     use crate::example::open_room;

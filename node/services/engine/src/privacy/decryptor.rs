@@ -4,8 +4,8 @@ use std::sync::Arc;
 
 use onsale_api::privacy::Person;
 use onsale_api::privacy::answers::QuestionAnswer;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::vault::Envelope;
+use onsale_core::rejection::Rejection;
+use onsale_domain::orders::vault::Envelope;
 
 use super::MasterKeyFile;
 

@@ -3,7 +3,7 @@
 //! The current key can therefore decrypt everything that the cluster ever wrote, and a retired key nothing newer.
 
 use onsale_auth::secret::random;
-use onsale_proto::log::v1::Keyring;
+use onsale_log::v1::Keyring;
 
 use super::master::{Key, MasterKeys};
 
@@ -73,8 +73,8 @@ impl MasterKeys {
 #[cfg(test)]
 mod tests {
     use onsale_api::privacy::Person;
-    use onsale_domain::ids::PartnerId;
-    use onsale_domain::rejection::Rejection;
+    use onsale_core::ids::PartnerId;
+    use onsale_core::rejection::Rejection;
 
     use super::*;
 

@@ -12,10 +12,10 @@ use std::sync::Arc;
 
 use onsale_api::privacy::{Field, Person, normalize};
 use onsale_auth::secret::random;
-use onsale_domain::ids::PartnerId;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::vault::{Envelope, Tag, Tags, WORDS_MAX};
-use onsale_proto::log::v1::Keyring;
+use onsale_core::ids::PartnerId;
+use onsale_core::rejection::Rejection;
+use onsale_domain::orders::vault::{Envelope, Tag, Tags, WORDS_MAX};
+use onsale_log::v1::Keyring;
 use onsale_units::text::person::{self, Terms};
 use ring::aead::{AES_256_GCM, Aad, LessSafeKey, NONCE_LEN, Nonce, UnboundKey};
 use ring::hmac;
@@ -294,9 +294,9 @@ impl MasterKeys {
     }
 
     /// Returns the tags by which an event's limits find an address.
-    pub(crate) fn inbox(&self, event_id: u64, mail: &str) -> onsale_domain::buyer_limits::Inbox {
+    pub(crate) fn inbox(&self, event_id: u64, mail: &str) -> onsale_domain::holds::buyer_limits::Inbox {
         let (mailbox, mail) = (self.inbox_tag(event_id, mail), self.tag(event_id, Field::Mail, mail));
-        onsale_domain::buyer_limits::Inbox { mailbox, mail }
+        onsale_domain::holds::buyer_limits::Inbox { mailbox, mail }
     }
 
     /// Tags a plain address as releases before 0.4 did. That tag would confuse `a-b` with `ab`, so others get a new one.

@@ -11,8 +11,8 @@ use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
 
 use anyhow::{Context as _, ensure};
 use onsale_auth::secret::random;
-use onsale_domain::rejection::Rejection;
-use onsale_proto::log::v1::Keyring;
+use onsale_core::rejection::Rejection;
+use onsale_log::v1::Keyring;
 use prost::Message as _;
 
 use super::{MasterKeys, PrivacyConfig};

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::privacy::Field;
-use onsale_domain::vault::{Envelope, Tag};
+use onsale_domain::orders::vault::{Envelope, Tag};
 use onsale_units::text::person::{self, Terms};
 
 use super::master::MasterKeys;
@@ -77,7 +77,7 @@ impl PersonSearch {
 #[cfg(test)]
 mod tests {
     use onsale_api::privacy::Person;
-    use onsale_domain::ids::PartnerId;
+    use onsale_core::ids::PartnerId;
 
     use super::*;
 

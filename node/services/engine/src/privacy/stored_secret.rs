@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use onsale_auth::secret::{self, SALT_BYTES};
-use onsale_proto::log::v1::ReplaceSecret;
+use onsale_log::v1::ReplaceSecret;
 
 use super::master::{Key, MasterKeys};
 

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 
 use onsale_api::privacy::{Criterion, Field};
 use onsale_domain::command::Service;
-use onsale_domain::organiser::customers::consents::Reach;
-use onsale_domain::vault::DisclosureKind;
+use onsale_domain::customers::consents::Reach;
+use onsale_domain::orders::vault::DisclosureKind;
 
 use super::{Findings, Search, SearchFailure};
 use crate::customers::{Customers, Unavailable, address_key, key_of, run_all};

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use onsale_api::privacy::Criterion;
 use onsale_domain::command::Service;
-use onsale_domain::vault::Origin;
+use onsale_domain::orders::vault::Origin;
 use tokio::time::Instant;
 
 use super::{Chunk, Entry, Findings, Search, SearchFailure, chunks};
@@ -112,7 +112,7 @@ fn group_of(router: &dyn Router, event_id: u64) -> Option<u32> {
 
 #[cfg(test)]
 mod tests {
-    use onsale_domain::vault::ENVELOPES_PER_COMMAND_MAX;
+    use onsale_domain::orders::vault::ENVELOPES_PER_COMMAND_MAX;
 
     use super::*;
 

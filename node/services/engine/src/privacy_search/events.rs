@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use onsale_cluster::map::{Map, SaleState};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
+use onsale_map::{Map, SaleState};
 
 use crate::routing::Router;
 

@@ -2,13 +2,13 @@
 
 use std::time::Duration;
 
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::{Origin, Tag};
-use onsale_proto::cluster::v1::vault_service_client::VaultServiceClient;
-use onsale_proto::cluster::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope, FoundOrder};
+use onsale_domain::orders::vault::{Origin, Tag};
+use onsale_log::peer::v1::vault_service_client::VaultServiceClient;
+use onsale_log::peer::v1::{FindEnvelopesRequest, FindEnvelopesResponse, FoundEnvelope, FoundOrder};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use super::SearchFailure;

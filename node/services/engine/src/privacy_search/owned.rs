@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
-use onsale_cluster::node::Indexes;
-use onsale_domain::ids::SaleId;
-use onsale_domain::vault::Origin;
-use onsale_proto::cluster::v1::FoundEnvelope;
+use onsale_core::ids::SaleId;
+use onsale_domain::orders::vault::Origin;
+use onsale_log::peer::v1::FoundEnvelope;
+use onsale_map::Indexes;
 
 use super::events::Events;
 use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailure, check_limit};

@@ -7,12 +7,13 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_api::privacy::{Person, normalize};
-use onsale_domain::command::{Correction, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::VaultEntry;
-use onsale_proto::cluster::v1::{FindEnvelopesRequest, FoundOrder};
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_core::stored::Stored as _;
+use onsale_domain::command::Service;
+use onsale_domain::customers::Correction;
+use onsale_domain::orders::vault::VaultEntry;
+use onsale_log::peer::v1::{FindEnvelopesRequest, FoundOrder};
 
 use super::{Findings, Search, SearchFailure, check_limit, leader};
 use crate::privacy::MasterKeys;

@@ -11,7 +11,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use onsale_proto::cluster::v1::Usage;
+use onsale_log::peer::v1::Usage;
 use tokio::time::Instant;
 
 /// Pseudo-endpoints for the account-wide limit and for the waiting rooms' shares.

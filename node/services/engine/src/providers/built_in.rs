@@ -1,13 +1,14 @@
 //! The built-in payment provider for events in test mode. It keeps no state and moves no money: the partner declares a
 //! payment as made, and every refund succeeds.
 
-use onsale_domain::command::{Command, PaymentReference};
-use onsale_domain::ids::OrderId;
-use onsale_domain::price::ShortString;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, Money};
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, Money};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_domain::command::Command;
+use onsale_domain::orders::PaymentTask;
 
-pub const NAME: &str = onsale_domain::Payment::TEST_PROVIDER;
+pub const NAME: &str = onsale_core::orders::Payment::TEST_PROVIDER;
 
 fn provider() -> ShortString {
     ShortString::new(NAME).unwrap_or_default()

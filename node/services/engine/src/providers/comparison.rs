@@ -3,13 +3,13 @@
 //! A *gap* is something that the provider has and the sale lacks. Its commands repair it, and a gap that outlasts them
 //! is a *difference*, which a person must settle.
 
-use onsale_cluster::map::Map;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeDisposition, ChargeName, Dispute, DisputeStage, Money};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::payment_records::ChargeRecord;
-use onsale_domain::{ChargeDisposition, ChargeName, Dispute, DisputeStage, Money};
+use onsale_domain::reconciliation::payment_records::ChargeRecord;
+use onsale_log::v1::{ProviderComparison, ProviderFindingKind as Kind};
+use onsale_map::Map;
 use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
-use onsale_proto::log::v1::{ProviderComparison, ProviderFindingKind as Kind};
 
 use super::{Provider, Providers, WebhookError};
 
@@ -121,7 +121,7 @@ fn refund_repair(
     order: OrderId,
     name: &ChargeName,
     &Refund { number, state, amount }: &Refund,
-    recorded: Option<&onsale_domain::Charge>,
+    recorded: Option<&onsale_core::orders::Charge>,
 ) -> Option<(Kind, Command<'static>)> {
     let result = |is_done| Command::RecordRefund { order, charge: Box::new(name.clone()), number, is_done };
     let requested = recorded.and_then(|it| it.requested_under(number));
@@ -140,7 +140,7 @@ fn refund_repair(
     is_missing.then(|| (Kind::Refund, Service::RecordLostRefund { order, charge: name.clone(), number, amount }.into()))
 }
 
-fn lacks_dispute(charge: &onsale_domain::Charge, reported: &Dispute) -> bool {
+fn lacks_dispute(charge: &onsale_core::orders::Charge, reported: &Dispute) -> bool {
     let recorded = charge.dispute().map(|it| it.stage);
     match (recorded, reported.stage) {
         (None, _) => true,
@@ -177,7 +177,7 @@ pub fn unread_accounts<'a>(providers: &'a Providers, map: &'a Map) -> impl Itera
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1::ProviderFinding;
+    use onsale_log::v1::ProviderFinding;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! Runs an account's probes, and adds the results that are alike for all providers: the credentials and the mode.
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_payments::account::Failure;
 use onsale_payments::account::probe::{Probe, Subject};
 

@@ -4,14 +4,14 @@
 //! reports the lost refund as if it were retried. That amount counts towards the new refund, because requesting the
 //! full amount under a new number would refund the same tickets twice.
 //!
-//! [`Charge`] is the provider's view of a charge, and `onsale_domain::Charge` is the sale's record of it.
+//! [`Charge`] is the provider's view of a charge, and `onsale_core::orders::Charge` is the sale's record of it.
 
 use onsale_actors::payment_worker::PaymentLookup;
-use onsale_domain::after_sale::TEXT_MAX;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeName, OutsideKind, OutsideRefund, Payment};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::OrderId;
-use onsale_domain::sale::PaymentTask;
-use onsale_domain::{ChargeName, OutsideKind, OutsideRefund, Payment};
+use onsale_domain::orders::PaymentTask;
+use onsale_domain::sale::after_sale::TEXT_MAX;
 use onsale_payments::sandbox::{Charge, DisputeState, PaymentStatus, Refund, RefundState};
 
 use super::{Provider, Providers};
@@ -100,7 +100,7 @@ impl Provider {
         }
     }
 
-    fn check_charge(&self, charge: &mut Charge, recorded: Option<&onsale_domain::Charge>) {
+    fn check_charge(&self, charge: &mut Charge, recorded: Option<&onsale_core::orders::Charge>) {
         // The amount requested under a refund number. The provider may have executed even a withdrawn request.
         let owed = |number| {
             let recorded = recorded?;

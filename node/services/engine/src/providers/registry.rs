@@ -10,12 +10,12 @@ use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
 use std::time::Duration;
 
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
-use onsale_cluster::map::Map;
-use onsale_domain::ids::SaleId;
-use onsale_domain::ledger::holders::{Holding, PlatformFee};
+use onsale_core::ids::SaleId;
+use onsale_domain::money::ledger::holders::{Holding, PlatformFee};
+use onsale_log::v1::PutPaymentAccount;
+use onsale_map::Map;
 use onsale_payments::account::Connect;
 use onsale_payments::account::wire::Message;
-use onsale_proto::log::v1::PutPaymentAccount;
 use tokio::time::Instant;
 
 use super::unsettled::Unsettled;

@@ -3,10 +3,10 @@
 
 use std::collections::BTreeMap;
 
-use onsale_cluster::map::Map;
+use onsale_log::v1::PutPaymentAccount;
+use onsale_map::Map;
 use onsale_payments::account::{AccountConfig, Secret};
 use onsale_post::AddressGuard;
-use onsale_proto::log::v1::PutPaymentAccount;
 use onsale_units::Message;
 use serde_json::json;
 

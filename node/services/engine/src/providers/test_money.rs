@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::command::{Command, Service};
-use onsale_domain::ids::{OrderId, SaleId};
 use onsale_payments::PaymentId;
 use onsale_payments::sandbox::PaymentStatus;
 
@@ -84,7 +84,7 @@ impl Providers {
         let (id, mut commands) = provider.commands(status)?;
         if !status.charges.is_empty() && self.is_barred(provider, SaleId(id.event)) {
             let (order, provider) = (OrderId(id.order), provider.name);
-            let note = onsale_domain::PaymentNote::refused(Self::BARRED);
+            let note = onsale_domain::payments::PaymentNote::refused(Self::BARRED);
             commands.insert(0, Service::NotePayment { order, provider, note }.into());
             commands.insert(1, Command::ClosePayment { order, provider });
         }

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::sync::{Mutex, MutexGuard, PoisonError};
 use std::time::Duration;
 
-use onsale_domain::sale::PaymentTask;
+use onsale_domain::orders::PaymentTask;
 use onsale_payments::PaymentId;
 use onsale_payments::account::Failure;
 use tokio::time::Instant;

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 
 use super::{Pseudonym, Recommendation, Recommender};
 

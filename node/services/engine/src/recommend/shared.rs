@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use onsale_index::Index;
 use tokio::sync::Semaphore;
 

@@ -10,10 +10,9 @@ use onsale_auth::pass::{PassKey, PassKeys, Purpose, Trust};
 use onsale_auth::role::{Role, Roles};
 use onsale_auth::{KeyRecord, Keys, PartnerRecord};
 use onsale_cluster::Cluster;
-use onsale_cluster::level::{self, Level};
-use onsale_cluster::map::{KeptDefault, Map, SaleEntry, SaleState, TokenId, TokenScope, TrustPurpose};
-use onsale_cluster::types::NodeId;
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
+use onsale_map::level::Level;
+use onsale_map::{KeptDefault, Map, NodeId, SaleEntry, SaleState, TokenId, TokenScope, TrustPurpose, level};
 use tokio::sync::watch;
 
 use super::{CustomerService, EventEntry, LeaderLocation, Router};
@@ -364,7 +363,7 @@ impl PassKeys for ClusterRouter {
 
     /// Returns the partner's public key whose waiting-room tokens this event accepts.
     fn trust(&self, event: SaleId, partner: PartnerId) -> Option<Trust> {
-        let onsale_cluster::map::TrustedKey { key, purpose } = *self.map()?.trusts.get(&(event.0, partner.0))?;
+        let onsale_map::TrustedKey { key, purpose } = *self.map()?.trusts.get(&(event.0, partner.0))?;
         let purpose = match purpose {
             TrustPurpose::Room => Purpose::Room,
             TrustPurpose::Enqueue => Purpose::Enqueue,

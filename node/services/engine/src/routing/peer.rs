@@ -2,8 +2,8 @@
 
 use onsale_api::rejection;
 use onsale_auth::{Caller, OrganiserScope};
-use onsale_domain::ids::{ChannelId, PartnerId, SaleId};
-use onsale_domain::rejection::Rejection;
+use onsale_core::ids::{ChannelId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
 use onsale_proto::channel::v1::catalogue_service_client::CatalogueServiceClient;
 use onsale_proto::channel::v1::{Event, GetEventRequest};
 use tokio::time::Instant;

@@ -12,9 +12,10 @@ use onsale_actors::codec::record;
 use onsale_actors::sale::SaleHandle;
 use onsale_actors::sales::Sales;
 use onsale_api::shedding::Class;
+use onsale_core::features::Feature;
+use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
+use onsale_domain::Sale;
 use onsale_domain::command::{Request, Service};
-use onsale_domain::ids::{ChannelId, IdempotencyKey, PartnerId};
-use onsale_domain::{Feature, Sale};
 use tokio::time::{Instant, sleep, timeout};
 
 use super::Shedder;

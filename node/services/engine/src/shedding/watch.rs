@@ -10,9 +10,9 @@ use onsale_api::shedding::Class;
 use onsale_auth::breaker::Breakers;
 use onsale_cluster::Cluster;
 use onsale_cluster::components::WallClock;
-use onsale_cluster::level::DISABLED_WEBHOOKS;
-use onsale_proto::log::v1::PutBrake;
-use onsale_proto::log::v1::map_change::Change;
+use onsale_log::v1::PutBrake;
+use onsale_log::v1::map_change::Change;
+use onsale_map::level::DISABLED_WEBHOOKS;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, timeout_at};
 

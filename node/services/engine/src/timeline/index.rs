@@ -5,9 +5,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::ops::{Range, RangeInclusive};
 use std::sync::{Arc, Weak};
 
-use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_cluster::types::GroupId;
-use onsale_domain::ids::PartnerId;
+use onsale_core::ids::PartnerId;
+use onsale_map::{GroupId, SaleEntry, SaleState};
 
 use crate::archive::business::Business;
 
@@ -186,7 +185,7 @@ impl EventIndex {
 
 #[cfg(test)]
 mod tests {
-    use onsale_proto::log::v1::PastPeriod;
+    use onsale_log::v1::PastPeriod;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, VecDeque};
 use std::sync::{Mutex, PoisonError};
 use std::time::Duration;
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::time::Instant;
 
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);

@@ -3,8 +3,8 @@
 //! `sample_visitor` picks a visitor, and `follow` starts tracking them. A `Place` is the queue position that a visitor is shown,
 //! and a `QueueState` is their state. The fixture's `quote` and `poll` take the time in seconds, then the visitor's ID.
 
-use onsale_domain::ids::PartnerId;
-use onsale_domain::waiting_room::{RoomPhase, VisitorCounts};
+use onsale_core::ids::PartnerId;
+use onsale_core::waiting_room::{RoomPhase, VisitorCounts};
 use prometheus::proto::Metric;
 
 use super::*;

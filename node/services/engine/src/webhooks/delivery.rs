@@ -8,12 +8,12 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_api::text::id_text;
-use onsale_cluster::types::ROOT_GROUP;
-use onsale_domain::Feature;
+use onsale_core::features::Feature;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{PartnerWebhook, RefusedEntry, WebhookProgress};
+use onsale_map::ROOT_GROUP;
 use onsale_post::{DeliveryError, Endpoint, Notification};
 use onsale_proto::channel::v1::{FeedEntry, ReadFeedResponse};
-use onsale_proto::log::v1::map_change::Change;
-use onsale_proto::log::v1::{PartnerWebhook, RefusedEntry, WebhookProgress};
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_proto::log::v1::{RefusedEntry, WebhookProgress};
+use onsale_log::v1::{RefusedEntry, WebhookProgress};
 use prost::Message as _;
 
 const FAILURES_MAX: usize = 20;

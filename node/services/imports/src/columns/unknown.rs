@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::civil::Date;
+use onsale_api::imports::DateOrder;
 use onsale_api::time_zone::Zone;
 use onsale_sheets::{Row, Table};
 use onsale_units::currency::signs::is_sign;
@@ -10,7 +11,6 @@ use onsale_units::text::{fold, words};
 
 use super::{SKIP_IF_SET, STATUS};
 use crate::dates::ParsedDate;
-use crate::request::DateOrder;
 use crate::status::{self, Kind, is_in, is_set, yes_or_no};
 
 /// Words that may surround the deciding one in a heading, as in "Is the ticket blocked".

@@ -1,13 +1,13 @@
 //! Reads the ticket type and the total of a row against an event's price list.
 
-use onsale_domain::PriceList;
+use onsale_api::imports::{ImportReport, RowError};
+use onsale_core::orders::PriceList;
 use onsale_sheets::Row;
 use onsale_units::message;
 use onsale_units::text::fold;
 
 use crate::cells;
 use crate::columns::{Columns, SKIP};
-use crate::report::{ImportReport, RowError};
 
 const FIELD: &str = "ticket_type";
 /// The meaning of a product is this prefix and a ticket type's ID, or `SKIP`.

@@ -3,12 +3,13 @@
 //! The [`Theatre`] has three events, indexed from 0. Its `import` returns the numbers of `(new, existing)` entries, and
 //! `counts` returns each event's `[sold, held, blocked]` seats. Row numbers in errors count the heading as row 1.
 
-use onsale_domain::after_sale::{Deal, voucher_key};
-use onsale_domain::command::{MakeDeal, Payer};
-use onsale_domain::ids::{BuyerId, HoldId, OrderId};
-use onsale_domain::import::barcode_key;
-use onsale_domain::ledger::Account;
-use onsale_domain::outcome::SeatRun;
+use onsale_core::ids::{BuyerId, HoldId, OrderId};
+use onsale_core::orders::Deal;
+use onsale_core::outcome::SeatRun;
+use onsale_domain::administration::import::barcode_key;
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::money::ledger::Account;
+use onsale_domain::sale::after_sale::voucher_key;
 
 use super::*;
 
@@ -39,9 +40,9 @@ async fn imported_order_posts_only_its_refund_as_a_debt() {
     assert_eq!(balances(&theatre.sale(0)), expected);
     assert!(theatre.sale(0).has_debts());
     // The organiser pays it from the other system's takings, so its payout must not bear it too.
-    let buyer = onsale_domain::after_sale::Creditor::Buyer { order: ticket.order };
+    let buyer = onsale_domain::money::Creditor::Buyer { order: ticket.order };
     theatre.apply(0, Service::SettleDebts { debts: vec![(buyer, 1_070)] });
-    let counter = Account::Partner { partner: onsale_domain::ids::PartnerId(0) };
+    let counter = Account::Partner { partner: onsale_core::ids::PartnerId(0) };
     assert_eq!(balances(&theatre.sale(0)), [expected[0], (counter, -1_070), expected[2]]);
 
     // Importing a newer file restores neither the returned ticket nor an erased name.

@@ -6,8 +6,8 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::command::{HoldLine, PlaceHold};
-use onsale_domain::ids::{BuyerId, HoldId, SeatRef};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, HoldId, SeatRef};
 use onsale_domain::protocol::Finding;
 
 use super::*;

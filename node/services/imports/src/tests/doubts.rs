@@ -1,7 +1,7 @@
 //! Tests that a column is honoured, stops its rows, or gets a note, and that people keep their names. In the files,
 //! `|` is a line break.
 
-use onsale_domain::import::Item;
+use onsale_domain::administration::import::Item;
 
 use super::*;
 

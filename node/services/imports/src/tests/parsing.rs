@@ -2,7 +2,7 @@
 
 use std::io::{Cursor, Write as _};
 
-use onsale_domain::import::Item;
+use onsale_domain::administration::import::Item;
 
 use super::*;
 use crate::dates::ParsedDate;

@@ -1,9 +1,9 @@
 //! Tests that an import is undone in all of its events or in none, and that its file can then be imported again.
 
-use onsale_domain::check_in::Scan;
-use onsale_domain::import::barcode_key;
-use onsale_domain::inventory::Pass;
-use onsale_domain::policy::Policy;
+use onsale_core::check_in::Scan;
+use onsale_core::inventory::Pass;
+use onsale_domain::administration::import::barcode_key;
+use onsale_domain::event::policy::Policy;
 
 use super::*;
 

@@ -6,12 +6,14 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use async_trait::async_trait;
 use onsale_actors::sale::Bookings;
+use onsale_core::change::{Change, Fact};
+use onsale_core::hold_request::{HoldLine, PlaceHold};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision, SaleId};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rules::SaleRules;
+use onsale_core::venue::{SectionPlan, Venue};
 use onsale_domain::Sale;
-use onsale_domain::change::{Change, Fact};
-use onsale_domain::command::{Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision, SaleId};
-use onsale_domain::rules::SaleRules;
-use onsale_domain::venue::{SectionPlan, Venue};
+use onsale_domain::command::{Command, Request};
 
 use super::super::row::{Row, RowState};
 use super::super::{Kind, Query, Source};
@@ -56,7 +58,7 @@ impl ModelSale {
         let venue = Venue { sections: vec![SectionPlan::General { capacity: 10_000, category: 0 }] };
         let rules = SaleRules { test_mode: true, ..SaleRules::default() };
         let mut model = ModelSale {
-            sale: Sale::new(&venue, rules, 7, onsale_domain::sale::FIRST_LEVEL).unwrap(),
+            sale: Sale::new(&venue, rules, 7, onsale_core::bounds::FIRST_LEVEL).unwrap(),
             rows: Vec::new(),
             last_key: 0,
         };

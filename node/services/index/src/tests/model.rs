@@ -1,7 +1,7 @@
 //! Checks that searches return the same rows as a naive model, for any sequence of commands, any batching of their
 //! changes, and after rebuilds.
 
-use onsale_domain::ids::{BuyerId, PartnerId, SaleId};
+use onsale_core::ids::{BuyerId, PartnerId, SaleId};
 use proptest::prelude::*;
 
 use super::super::coalesce::{Drain, Outcome};

@@ -7,16 +7,15 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
 use onsale_actors::feed::{FeedItem, Reservation};
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 use tokio::sync::mpsc;
 use tokio::task::JoinHandle;
 
-use super::super::TICKS_PER_S;
 use super::super::store::Visitor;
 use super::super::worker::{BUSY_CHANGES, Backoff};
 use super::super::{
     Batch, Cause, Config, Index, IndexMetrics, IndexStore, Kind, MemoryStore, Opener, Page, Query, QueryError,
-    SledOpener, StoreError,
+    SledOpener, StoreError, TICKS_PER_S,
 };
 use super::mock_sales::{Action, MockSales};
 

@@ -3,12 +3,13 @@
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
 
-use onsale_domain::ids::PartnerId;
+use onsale_api::table::Kind::{Count, Share, Text, Timestamp};
+use onsale_api::table::{Cell, Column, Row};
+use onsale_core::ids::PartnerId;
 use onsale_engine::recommend::Pseudonym;
 
 use super::{MINUTE_MS, ORDERS, TICKETS, Tally};
-use crate::Kind::{Count, Share, Text, Timestamp};
-use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+use crate::{EventFacts, OrderFacts};
 
 /// The waiting room's stages count visitors, and the later stages count orders.
 ///

@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
+use onsale_api::table::Kind::{Count, Money, Share, Text};
+use onsale_api::table::{Cell, Column, Row};
+
 use super::{AMOUNT, CURRENCY, Sum, TICKETS, Tally};
-use crate::Kind::{Count, Money, Share, Text};
-use crate::{Cell, Column, EventFacts, OrderFacts, Row};
+use crate::{EventFacts, OrderFacts};
 
 const SECTION: Column = Column::new("section", Text);
 const PLACES: Column = Column::summed("places", Count);

@@ -2,10 +2,10 @@
 
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
-use onsale_domain::TicketNumber;
-use onsale_domain::command::PaymentReference;
-use onsale_domain::ids::{BuyerId, ChannelId, HoldId, OrderId, SeatRef};
-use onsale_domain::order::{Order, OrderState};
+use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, SeatRef};
+use onsale_core::order::{Order, OrderState};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::ticket::TicketNumber;
 use serde_json::{Value, json};
 
 use super::*;
@@ -16,7 +16,7 @@ fn order(at: &str, tickets: u16, (partner, buyer): (u32, u128)) -> OrderFacts {
         also: Vec::new(),
         last_section: 0,
         number: TicketNumber { order: 0, place },
-        number_ending: onsale_domain::ticket_numbers::NumberEnding::Keyed { value: 0 },
+        number_ending: onsale_domain::orders::ticket_numbers::NumberEnding::Keyed { value: 0 },
         place: SeatRef { section: 0, seat: 0 },
         kind: None,
         price: None,

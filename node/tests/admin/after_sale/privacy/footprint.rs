@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
-use onsale_domain::stored::Stored as _;
-use onsale_domain::vault::Envelope;
+use onsale_core::stored::Stored as _;
+use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::MasterKeys;
 use ring::{aead, hmac};
 

@@ -1,7 +1,7 @@
 //! Draws the seat map for each scenario, with every seat coloured by the time at which it was sold.
 
 use maud::{Markup, html};
-use onsale_domain::venue::{SeatPlan, SectionPlan, Venue};
+use onsale_core::venue::{SeatPlan, SectionPlan, Venue};
 
 use super::curves::{main_selling_ms, time_step_ms};
 use super::label;

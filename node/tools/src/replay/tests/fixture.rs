@@ -14,18 +14,21 @@ use onsale_actors::codec::{record, rules, venue};
 use onsale_api::price_list;
 use onsale_backup::Item;
 use onsale_cluster::machine::Committed;
-use onsale_cluster::map::{SaleEntry, SaleState};
-use onsale_domain::command::{CategoryChoice, Command, HoldLine, PaymentReference, PlaceHold, Request};
-use onsale_domain::ids::*;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::ShortString;
-use onsale_domain::rules::SaleRules;
-use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
-use onsale_domain::waiting_room::shuffle::Seed;
-use onsale_domain::waiting_room::{LaneRules, Plan};
-use onsale_domain::{ChargeName, PriceList, Sale, Stage};
-use onsale_proto::log::v1 as pb;
-use onsale_proto::log::v1::part::Body;
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::*;
+use onsale_core::orders::{ChargeName, PriceList, Stage};
+use onsale_core::outcome::Outcome;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::ShortString;
+use onsale_core::rules::SaleRules;
+use onsale_core::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_core::waiting_room::shuffle::Seed;
+use onsale_core::waiting_room::{LaneRules, Plan};
+use onsale_domain::Sale;
+use onsale_domain::command::{Command, Request};
+use onsale_log::v1 as pb;
+use onsale_log::v1::part::Body;
+use onsale_map::{SaleEntry, SaleState};
 use prost::Message as _;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
@@ -137,7 +140,7 @@ impl Fixture {
         let ceilings = AdmissionLimits { per_minute: params.per_minute, ..AdmissionLimits::default() };
         let mut fixture = Fixture {
             params,
-            sale: Sale::new(&hall.venue, rules.clone(), params.seed, onsale_domain::sale::FIRST_LEVEL).unwrap(),
+            sale: Sale::new(&hall.venue, rules.clone(), params.seed, onsale_core::bounds::FIRST_LEVEL).unwrap(),
             entries: Vec::new(),
             unlogged: 0,
             now_ms: LOBBY_AT_MS,
@@ -159,7 +162,7 @@ impl Fixture {
         // The group also has another event, which the replay must ignore. It runs version (level) 2 of the log's rules.
         fixture.write(EVENT + 1, create.clone());
         fixture.write(EVENT, create);
-        fixture.write(0, Body::RaiseLevel(onsale_cluster::level::to_proto(2).unwrap()));
+        fixture.write(0, Body::RaiseLevel(onsale_map::level::to_proto(2).unwrap()));
         fixture.sale.raise_level(2);
         if let Some(euros) = params.price {
             let source = price_file(params.seats, euros);

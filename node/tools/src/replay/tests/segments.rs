@@ -5,7 +5,9 @@
 
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
-use onsale_proto::log::v1::{self as pb, move_step::Step, part::Body};
+use onsale_log::v1 as pb;
+use onsale_log::v1::move_step::Step;
+use onsale_log::v1::part::Body;
 use prost::Message as _;
 
 use super::fixture::{EVENT, GroupBackup, source_in};

@@ -5,12 +5,12 @@
 //! and is *at the desk* while it is unused. The room's `census` counts its visitors, and its `ceilings` are the
 //! operator's limits.
 
+use onsale_core::ids::VisitorId;
+use onsale_core::outcome::Done;
+use onsale_core::rejection::Phase;
+use onsale_core::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
+use onsale_core::waiting_room::{QueueState, WaitingRoom};
 use onsale_domain::command::{Command, Request};
-use onsale_domain::ids::VisitorId;
-use onsale_domain::outcome::Done;
-use onsale_domain::rejection::Phase;
-use onsale_domain::waiting_room::pace::{AdmissionLimits, AdmissionPacer, LoadSample};
-use onsale_domain::waiting_room::{QueueState, WaitingRoom};
 
 use super::{Admission, OVERTIME_MS, Simulation};
 use crate::replay::ids::internal_request;

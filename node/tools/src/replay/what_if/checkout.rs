@@ -5,12 +5,14 @@
 //! follows. A `grant` is the hold that a recorded purchase got. `guesses` counts the assumptions made, for the report.
 
 use onsale_actors::codec::command::Scratch;
-use onsale_domain::command::{Command, Payer, PaymentReference, Request, Service};
-use onsale_domain::ids::{HoldId, OrderId};
-use onsale_domain::outcome::{Outcome, SeatRun, SeatRuns};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::venue::SectionPlan;
-use onsale_domain::{ChargeName, Stage};
+use onsale_core::ids::{HoldId, OrderId};
+use onsale_core::orders::{ChargeName, Stage};
+use onsale_core::outcome::{Outcome, SeatRun, SeatRuns};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::venue::SectionPlan;
+use onsale_domain::command::{Command, Request, Service};
+use onsale_domain::exchanges::make_deal::Payer;
 
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};

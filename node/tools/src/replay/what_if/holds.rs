@@ -5,10 +5,11 @@
 //! the assumptions made, for the report.
 
 use onsale_actors::codec::command::Scratch;
-use onsale_domain::command::{Command, PlaceHold, Request};
-use onsale_domain::ids::HoldId;
-use onsale_domain::outcome::Outcome;
-use onsale_domain::price::PurchaseOptions;
+use onsale_core::hold_request::PlaceHold;
+use onsale_core::ids::HoldId;
+use onsale_core::outcome::Outcome;
+use onsale_core::price::PurchaseOptions;
+use onsale_domain::command::{Command, Request};
 
 use super::Simulation;
 use super::schedule::{Due, UNRECORDED};

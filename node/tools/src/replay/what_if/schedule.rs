@@ -3,7 +3,7 @@
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
 
-use onsale_domain::ids::OrderId;
+use onsale_core::ids::OrderId;
 
 use crate::replay::intentions::LogTime;
 

@@ -1,10 +1,11 @@
 //! Chooses the substitute seats that a simulated buyer requests when the original ones are taken.
 
-use onsale_domain::command::{CategoryChoice, HoldLine, PlaceHold};
-use onsale_domain::ids::SeatRef;
-use onsale_domain::inventory::Inventory;
-use onsale_domain::venue::SectionPlan;
-use onsale_domain::{Sale, SectionPlanes};
+use onsale_core::hold_request::{CategoryChoice, HoldLine, PlaceHold};
+use onsale_core::ids::SeatRef;
+use onsale_core::inventory::Inventory;
+use onsale_core::seating::SectionPlanes;
+use onsale_core::venue::SectionPlan;
+use onsale_domain::Sale;
 
 #[derive(Clone, Copy)]
 pub enum Fallback {

@@ -1,6 +1,6 @@
 //! Tests exchanges of tickets from a basket. The first event takes the payment.
 
-use onsale_domain::basket::{Basket, BasketPart};
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
 
 use super::*;
 use crate::policy::shop::DAY_MS;

@@ -1,7 +1,8 @@
 //! Tests the exchanges between dates that buyers ask for.
 
-use onsale_domain::exchange::Progress;
-use onsale_domain::exchange::queries::{EventQuery as _, GetCost, GetOldTickets, GetProgress};
+use onsale_domain::event::queries::EventQuery as _;
+use onsale_domain::exchanges::between_events::Progress;
+use onsale_domain::exchanges::between_events::queries::{GetCost, GetOldTickets, GetProgress};
 
 use super::*;
 

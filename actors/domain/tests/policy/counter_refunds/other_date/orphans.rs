@@ -1,6 +1,6 @@
 //! Tests exchanges whose old order is lost. The buyer must end with one ticket or with the money, never with both.
 
-use onsale_domain::after_sale::Deal;
+use onsale_core::orders::Deal;
 
 use super::*;
 use crate::policy::shop::DAY_MS;

@@ -1,8 +1,7 @@
 //! Tests that the money and the terms of a purchase follow its tickets to other dates. Each exchange costs 2.00 in cash.
 
-use onsale_domain::after_sale::Deal;
-use onsale_domain::command::Transfer;
-use onsale_domain::{OutsideKind, OutsideRefund};
+use onsale_core::orders::{Deal, OutsideKind, OutsideRefund};
+use onsale_domain::payments::slow::Transfer;
 
 use super::*;
 use crate::policy::shop::DAY_MS;
@@ -244,7 +243,7 @@ fn new_order_keeps_the_buyer_the_goodwill_and_the_refund_terms() {
 fn later_date_does_not_reopen_a_refund_tier() {
     let mut dates = Dates::new(vec![open(); 2]);
     dates.shops[OLD].set_policy("returns = { refund_tiers = [{ before = '300 days' }], exchange.before = '1 h' }");
-    let mut policy = onsale_domain::policy::Policy::clone(dates.shops[NEW].sale.policy());
+    let mut policy = onsale_domain::event::policy::Policy::clone(dates.shops[NEW].sale.policy());
     policy.starts_at_ms += 400 * DAY_MS;
     dates.shops[NEW].run(Service::for_policy(Arc::new(policy), Default::default()));
     let order = dates.shops[OLD].buy(1, "");

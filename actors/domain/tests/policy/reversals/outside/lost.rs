@@ -1,6 +1,6 @@
 //! Tests refunds that a provider has paid at a request which the sale lost in a restore.
 
-use onsale_domain::TicketMatch;
+use onsale_core::orders::TicketMatch;
 
 use super::*;
 
@@ -88,7 +88,7 @@ fn lost_refund_replaces_what_staff_have_recorded_for_it() {
 fn lost_order_is_refunded_only_what_its_lost_refund_left() {
     for (lost, due) in [(900, vec![]), (400, vec![(1, 500)])] {
         let (mut shop, order) = (Shop::new(""), OrderId(77));
-        let money = onsale_domain::Money::new("EUR", 900);
+        let money = onsale_core::orders::Money::new("EUR", 900);
         shop.run(Command::RecordCharge { order, charge: charge(), money, is_open: false });
         report_lost(&mut shop, order, 0, lost);
         assert_eq!((refunds_due(&shop), shop.sale.payment_counts().unmatched), (due, 0));

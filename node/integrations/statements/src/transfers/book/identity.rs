@@ -3,7 +3,7 @@
 //! The bank's ID decides where both have one. It is not enough alone, because some banks count from 1 every day, and a
 //! bank's CSV and camt files can have different IDs.
 
-use onsale_domain::organiser::bank::{Booking, Key, Source};
+use onsale_domain::reconciliation::bank::{Booking, Key, Source};
 
 use super::is_near;
 use crate::transfers::lines::{Line, is_camt, swapped};

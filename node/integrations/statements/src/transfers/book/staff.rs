@@ -3,8 +3,8 @@
 use std::collections::BTreeSet;
 
 use jiff::civil::Date;
-use onsale_domain::Money;
-use onsale_domain::organiser::bank::{Booking, EventOrder, Key, Reason, Share, Status};
+use onsale_core::orders::Money;
+use onsale_domain::reconciliation::bank::{Booking, EventOrder, Key, Reason, Share, Status};
 use onsale_units::{Message, message};
 
 use super::{Draft, NEAR_DAYS, is_manual, is_near};

@@ -3,7 +3,7 @@
 
 use std::collections::{HashMap, HashSet, VecDeque};
 
-use onsale_domain::organiser::bank::{Booking, Key, Reason, Status};
+use onsale_domain::reconciliation::bank::{Booking, Key, Reason, Status};
 
 use super::identity::{self, DOUBTFUL, Rule, SAME};
 use super::{CANDIDATES_MAX, Draft, NEAR_DAYS, SHARES_MAX, is_manual, is_near, lacks};

@@ -7,8 +7,8 @@ use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::command::place_hold::BODY_LENS;
 use onsale_actors::codec::record::Records;
 use onsale_auth::pass::NoPassKeys;
+use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
 use onsale_domain::command::Command;
-use onsale_domain::ids::{ChannelId, HoldId, IdempotencyKey, PartnerId};
 use proptest::prelude::*;
 
 use super::*;

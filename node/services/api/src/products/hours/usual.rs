@@ -6,7 +6,7 @@ use std::ops::Range;
 use jiff::ToSpan as _;
 use jiff::civil::{Date, DateTime, Time};
 use onsale_domain::Sale;
-use onsale_domain::plan::SectionStatus;
+use onsale_domain::event::sections::SectionStatus;
 use onsale_plan::slots::{TimedProduct, most_frequent};
 use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use onsale_domain::inventory::SEAT_LEGS_MAX;
+use onsale_core::inventory::SEAT_LEGS_MAX;
 use onsale_plan::revision::{capacity, seats};
 use onsale_proto::channel::v1::{Row, Seat, Section};
 use onsale_units::message;
@@ -32,7 +32,7 @@ pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit
         if vehicle.id.is_some() && model.as_ref().is_none_or(|it| it.retired) {
             return Err(Problem::bad_request(message!("revision.outdated")));
         }
-        if !(1..=onsale_domain::venue::SEATS_MAX).contains(&vehicle.capacity) {
+        if !(1..=onsale_core::venue::SEATS_MAX).contains(&vehicle.capacity) {
             return Err(Problem::bad_request(message!("revision.capacity")));
         }
         if model.as_ref().map_or(vehicle.row_seats > 0, |it| !it.rows.is_empty()) {

@@ -11,11 +11,11 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::ledger;
 use onsale_api::text::id_text;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
-use onsale_domain::after_sale::{Rebooking, Reversal};
-use onsale_domain::command::{RebookStep, Service};
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::protocol::Work;
+use onsale_domain::command::{Service, Work};
+use onsale_domain::exchanges::{RebookStep, Rebooking};
+use onsale_domain::sale::after_sale::Reversal;
 
 use crate::converge::events::Events;
 

@@ -9,10 +9,10 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_api::text::id_text;
+use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::Sale;
+use onsale_domain::administration::import::{Item, NO_HOME, Step};
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, SaleId};
-use onsale_domain::import::{Item, NO_HOME, Step};
 
 use crate::converge::events::Events;
 

@@ -14,15 +14,18 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_actors::codec::snapshot;
 use onsale_api::text::id_text;
-use onsale_cluster::types::GroupId;
+use onsale_core::features::Feature;
+use onsale_core::ids::{OrderId, PartnerId, SaleId};
+use onsale_core::orders::Money;
+use onsale_core::outcome::SeatRun;
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{OrderId, PartnerId, SaleId};
-use onsale_domain::outcome::SeatRun;
-use onsale_domain::rejection::Rejection;
-use onsale_domain::season::round::Round;
-use onsale_domain::season::{PURCHASE_ROUND, Refusal, Season, SeasonStatus, Stage, Terms};
-use onsale_domain::{Feature, Money, Sale};
-use onsale_proto::log::v1::GroupSnapshot;
+use onsale_domain::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
+use onsale_domain::packages::seasons::round::Round;
+use onsale_domain::protocol::Refusal;
+use onsale_log::v1::GroupSnapshot;
+use onsale_map::GroupId;
 
 use crate::carry_over::apply;
 use crate::converge::events::store;

@@ -3,10 +3,10 @@
 
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
-use onsale_cluster::types::ROOT_GROUP;
+use onsale_core::ids::SaleId;
 use onsale_domain::command::{Command, CommandKind, Service};
-use onsale_domain::ids::SaleId;
-use onsale_proto::log::v1 as log;
+use onsale_log::v1 as log;
+use onsale_map::ROOT_GROUP;
 use prost::Message as _;
 
 use crate::Backup;

@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
-use onsale_domain::basket::{Basket, BasketPart};
-use onsale_domain::command::{Command, PaymentReference, Service};
-use onsale_domain::ids::{HoldId, OrderId, PartnerId, SaleId};
-use onsale_domain::policy::{BankAccount, BankTransferPolicy, Policy};
-use onsale_domain::price::{List, ShortString};
-use onsale_domain::{ChargeName, Money, Payment, PriceList};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::orders::payments::BankAccount;
+use onsale_core::orders::{ChargeName, Money, Payment, PriceList};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{List, ShortString};
+use onsale_domain::command::{Command, Service};
+use onsale_domain::event::policy::{BankTransferPolicy, Policy};
+use onsale_domain::orders::basket_part::{Basket, BasketPart};
 
 use super::{
     NOW_MS, Sales, deliver_all, discrepancies, hold, open_sales, pack, paid, reinstate, resolve_online, run, unpack_all,
@@ -95,7 +97,7 @@ fn awaited_basket_is_reinstated_and_can_still_be_paid() {
 
 #[test]
 fn reversed_transfer_suspends_every_event_of_its_basket() {
-    use onsale_domain::organiser::bank::{Booking, Reason, Status};
+    use onsale_domain::reconciliation::bank::{Booking, Reason, Status};
 
     let mut sales = priced_sales();
     start_payment(&mut sales, Payment::BANK_TRANSFER);
@@ -103,7 +105,7 @@ fn reversed_transfer_suspends_every_event_of_its_basket() {
     let (id, mut organiser) =
         (SaleId::of_organiser("Opera", 0), onsale_domain::Sale::named_organiser("Opera", 1).unwrap());
     super::advance_clock(&mut organiser, super::START_MS);
-    organiser.raise_level(onsale_domain::Feature::HIGHEST_LEVEL);
+    organiser.raise_level(onsale_core::features::Feature::HIGHEST_LEVEL);
     sales.insert(id, organiser);
     for (version, status) in [(0, Status::Open { reason: Reason::Returned }), (1, Status::Dismissed)] {
         let before = sales[&SaleId(2)].clone();

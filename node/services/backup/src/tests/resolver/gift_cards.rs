@@ -1,14 +1,15 @@
 //! Tests gift cards across actors and restores. Event 1 sells a card worth 50, and tickets of events 2 and 3 cost 30.
 
-use onsale_domain::after_sale::{Deal, voucher_key};
-use onsale_domain::command::{MakeDeal, Payer, PaymentReference};
-use onsale_domain::gift_cards::{FindCards, Issue};
-use onsale_domain::ids::BuyerId;
-use onsale_domain::ledger::Account;
-use onsale_domain::organiser::Query as _;
-use onsale_domain::price::{List, ShortString};
-use onsale_domain::rejection::Rejection;
-use onsale_domain::{ChargeName, Dispute, DisputeStage, Money, PriceList};
+use onsale_core::ids::BuyerId;
+use onsale_core::orders::{ChargeName, Deal, Dispute, DisputeStage, Money, PriceList};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::price::{List, ShortString};
+use onsale_core::rejection::Rejection;
+use onsale_domain::exchanges::make_deal::{MakeDeal, Payer};
+use onsale_domain::money::gift_cards::{FindCards, Issue};
+use onsale_domain::money::ledger::Account;
+use onsale_domain::sale::after_sale::voucher_key;
+use onsale_domain::sale::organiser::Query as _;
 
 use super::*;
 
@@ -116,7 +117,7 @@ impl Theatre {
 
 #[test]
 fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
-    use onsale_domain::policy::{BankTransferPolicy, Policy};
+    use onsale_domain::event::policy::{BankTransferPolicy, Policy};
 
     for is_spent in [false, true] {
         let mut theatre = Theatre::with_card();
@@ -129,7 +130,7 @@ fn expired_transfer_reserves_its_card_again_unless_that_was_spent() {
         theatre
             .send(2, Service::ReserveGiftCard { hold, order, organiser: organiser(), card, amount_max: 25 })
             .unwrap();
-        let provider = ShortString::new(onsale_domain::Payment::BANK_TRANSFER).unwrap();
+        let provider = ShortString::new(onsale_core::orders::Payment::BANK_TRANSFER).unwrap();
         let (deal, payer) = (Deal::Voucher { key: card }, Payer::Provider { provider });
         theatre.send(2, Service::MakeDeal { ask: MakeDeal { order, hold, buyer: BuyerId(0), deal, payer } }).unwrap();
         advance_clock(theatre.sales.get_mut(&SaleId(2)).unwrap(), START_MS + 86_400_000);
@@ -184,7 +185,7 @@ fn tickets_do_not_admit_while_the_money_for_their_card_is_gone() {
     theatre.spend(3, 10).unwrap();
     theatre.pay(3, 20);
     let admits = |theatre: &Theatre| {
-        let ticket = onsale_domain::TicketNumber { order: 0, place: 0 };
+        let ticket = onsale_core::ticket::TicketNumber { order: 0, place: 0 };
         [2, 3].map(|event| theatre.sales[&SaleId(event)].valid_ticket(ticket, 0).is_ok())
     };
     let dispute = |theatre: &mut Theatre, stage| {
@@ -306,7 +307,7 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
 #[test]
 fn voucher_whose_conversion_is_undone_pays_only_its_rest() {
     let mut theatre = Theatre { card: 7, ..Theatre::new() };
-    let transfer = onsale_domain::command::Transfer::VoucherSold { key: 7, provider: None };
+    let transfer = onsale_domain::payments::slow::Transfer::VoucherSold { key: 7, provider: None };
     theatre.send(2, Service::RecordTransfer { reference: "voucher".into(), transfer, amount: 50 }).unwrap();
     let point = theatre.sales[&SaleId(2)].clone();
     let convert = Service::IssueGiftCards {

@@ -1,10 +1,10 @@
 //! Tests the reinstatement of a purchase in several events that began after the restore point, and whose payment is
 //! still open at the end of the backup. Event 1 takes the payment.
 
-use onsale_cluster::map::Placement;
+use onsale_core::ids::{HoldId, SaleId};
+use onsale_core::price::ShortString;
 use onsale_domain::command::Service;
-use onsale_domain::ids::{HoldId, SaleId};
-use onsale_domain::price::ShortString;
+use onsale_map::Placement;
 
 use super::baskets::{self, ORDER, PRICE, priced_sales, record_charge};
 use super::{NOW_MS, Sales, deliver_all, discrepancies, hold, pack, paid, resolve_online, run, unpack_all};

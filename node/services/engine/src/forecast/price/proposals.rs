@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::{Mutex, PoisonError};
 
-use onsale_domain::ids::SaleId;
+use onsale_core::ids::SaleId;
 
 use super::{Reason, Suggestion};
 

@@ -2,7 +2,7 @@
 
 use onsale_actors::sale::RoomView;
 use onsale_actors::size::Size;
-use onsale_domain::waiting_room::{RoomPhase, VisitorCounts};
+use onsale_core::waiting_room::{RoomPhase, VisitorCounts};
 use prometheus::{Gauge, GaugeVec, IntCounter, IntCounterVec, IntGauge, IntGaugeVec, Opts, Registry};
 
 use super::{gauges, set_all};

@@ -1,0 +1,49 @@
+//! A sorted map of small values that is cheap to clone.
+
+use crate::collections::ChunkedSet;
+use crate::stored::Stored;
+
+/// An entry's flag is always false; true marks the end of a key's range.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Table<K: Copy + Ord, V: Copy + Ord>(ChunkedSet<((K, bool), Option<V>)>);
+
+impl<K: Copy + Ord, V: Copy + Ord> Default for Table<K, V> {
+    fn default() -> Self {
+        Table(ChunkedSet::default())
+    }
+}
+
+impl<K: Copy + Ord, V: Copy + Ord> Table<K, V> {
+    pub fn get(&self, key: K) -> Option<V> {
+        self.0.range(((key, false), None)..=((key, true), None)).next()?.1
+    }
+
+    pub fn remove(&mut self, key: K) {
+        self.0.remove(&((key, false), self.get(key)));
+    }
+
+    pub fn set(&mut self, key: K, value: V) {
+        self.remove(key);
+        self.0.insert(((key, false), Some(value)));
+    }
+
+    pub fn range(&self, first: K, last: K) -> impl DoubleEndedIterator<Item = (K, V)> {
+        let entries = self.0.range(((first, false), None)..=((last, true), None));
+        entries.filter_map(|((key, _), value)| Some((key, value?)))
+    }
+
+    pub fn iter(&self) -> impl Iterator<Item = (K, V)> {
+        self.0.iter().filter_map(|((key, _), value)| Some((key, value?)))
+    }
+}
+
+impl<K: Copy + Ord + Stored, V: Copy + Ord + Stored> Stored for Table<K, V> {
+    fn put(&self, out: &mut Vec<u8>) {
+        Vec::from_iter(self.iter()).put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let entries = Vec::<(K, V)>::take(bytes).filter(|it| it.is_sorted_by(|a, b| a.0 < b.0))?;
+        Some(Table(entries.into_iter().map(|(key, value)| ((key, false), Some(value))).collect()))
+    }
+}

@@ -1,0 +1,45 @@
+//! Describes what a section sells. A product is a view of the plan and the policy, so it is not stored.
+//!
+//! Tickets, emails, the shop and the counter all read this description. Names belong to the layout, outside the domain.
+
+use std::collections::BTreeSet;
+
+use crate::inventory::Slot;
+
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum ProductKind {
+    Seats,
+    /// Unnumbered places, such as a standing area or a day of a festival.
+    Admission,
+    TimedEntry,
+    Pass,
+    AddOn,
+    Tables,
+    /// One leg of a coach.
+    Trip,
+}
+
+/// Times are Unix milliseconds.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct Product<'a> {
+    pub kind: ProductKind,
+    /// The sections that a pass includes, those of which an add-on requires one (empty for any), or a coach's legs.
+    pub related: &'a [u16],
+    /// Add-ons and tables can have a time slot too.
+    pub slot: Option<Slot>,
+    /// The periods in which the gates admit it. 0 is an open end.
+    pub periods: BTreeSet<(u64, u64)>,
+    /// The start of its slot, trip or day. `None` if that is the event's start.
+    pub starts_ms: Option<u64>,
+}
+
+impl Product<'_> {
+    /// Returns the first and the last time of entry. 0 is an open end.
+    pub fn validity(&self) -> (u64, u64) {
+        let ends = self.periods.iter().map(|(_, until_ms)| *until_ms);
+        (
+            self.periods.first().map_or(0, |(from_ms, _)| *from_ms),
+            ends.max_by_key(|at_ms| (*at_ms == 0, *at_ms)).unwrap_or(0),
+        )
+    }
+}

@@ -1,0 +1,16 @@
+//! `AdoptRecords`: gives an organiser cash sessions and halls that an earlier release kept in the cluster map.
+
+use std::sync::Arc;
+
+use crate::administration::halls::Hall;
+use crate::box_office::tills::Session;
+use crate::command::service::{SeatsResult, no_seats};
+use crate::sale::organiser::Organiser;
+
+impl Organiser {
+    pub(crate) fn adopt_records(&mut self, sessions: &[Arc<Session>], halls: &[Hall], is_last: bool) -> SeatsResult {
+        self.adopt(sessions, halls);
+        self.is_migrated |= is_last;
+        no_seats()
+    }
+}

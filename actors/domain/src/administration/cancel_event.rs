@@ -1,0 +1,26 @@
+//! `CancelEvent`: closes the sale and invalidates all tickets, irreversibly. `SweepOrders` then refunds every order,
+//! including those whose pending payment arrives later.
+
+use onsale_core::change::Change;
+use onsale_core::rejection::Phase;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::sale::Sale;
+use crate::sale::after_sale::EventStatus;
+
+impl Sale {
+    pub(crate) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
+        self.check_not_gift_cards()?;
+        self.changing = true;
+        let header = &mut self.after_sale.header;
+        // Resetting `swept` makes `SweepOrders` start again at the first order.
+        if header.status != EventStatus::Cancelled {
+            (header.status, header.swept) = (EventStatus::Cancelled, 0);
+        }
+        self.withdraw_from_baskets();
+        if self.phase != Phase::Closed {
+            self.set_phase(Phase::Closed, changes);
+        }
+        no_seats()
+    }
+}

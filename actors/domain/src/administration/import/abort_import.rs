@@ -1,0 +1,15 @@
+//! `AbortImport`: undoes the staged rows of an import. Once the event has voted for it, only the transaction can.
+
+use onsale_core::change::Change;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn abort_import(&mut self, id: u128, changes: &mut Vec<Change>) -> SeatsResult {
+        if self.is_staging(id) {
+            self.settle_import(id, false, changes);
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,152 @@
+//! Carries out a move, and remembers what each ticket was bought as.
+//!
+//! An order's places and prices are always in seat order, which a move can change. Its tickets keep their numbers, and
+//! with them their codes, holders and scans.
+
+use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
+
+use onsale_core::change::Change;
+use onsale_core::ids::{HoldId, OrderId, SeatRef};
+use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::seating::Owner;
+use onsale_core::stored;
+use onsale_core::violation::InvariantReporter;
+
+use super::{Party, TicketMoves};
+use crate::event::sections::SectionStatus;
+use crate::orders::vault::Origin;
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MovedOrders {
+    pub orders: Arc<BTreeMap<OrderId, MovedOrder>>,
+    /// The `TicketMoves::request` of the last move.
+    pub last_request: Option<u128>,
+}
+
+/// The tickets that an order had at its last move.
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct MovedOrder {
+    /// Their numbers, in the order of their new places.
+    pub(crate) numbers: Vec<u16>,
+    /// Where each was bought, sorted by number.
+    pub(crate) bought: Vec<(u16, SeatRef)>,
+    /// The list price down to which a ticket has been refunded, by number.
+    refunded_to: BTreeMap<u16, i64>,
+}
+
+stored!(MovedOrders: orders last_request);
+stored!(MovedOrder: [493: 1 refunded_to] numbers bought);
+
+impl MovedOrder {
+    pub(crate) fn bought(&self, number: u16) -> Option<SeatRef> {
+        let at = self.bought.binary_search_by_key(&number, |it| it.0).ok()?;
+        Some(self.bought.get(at)?.1)
+    }
+}
+
+impl Sale {
+    /// Returns all the new places of each party that can move. The others stay, and so prevent the revision.
+    pub(crate) fn places_after_move(&self, parties: &[Party]) -> BTreeMap<Owner, SeatRuns> {
+        let movable = parties.iter().filter(|party| party.obstacle.is_none());
+        BTreeMap::from_iter(movable.filter_map(|party| {
+            let (owner, before) = match party.order {
+                Some(id) => {
+                    let sold = self.orders.get(id)?.sold;
+                    (Owner::Order(sold), &self.seating.sold(sold)?.seats)
+                }
+                None => (Owner::Hold(party.hold), &self.seating.hold(party.hold)?.seats),
+            };
+            let moved = || party.tickets.iter().filter(|it| it.to != Some(it.from));
+            let vacated = BTreeSet::from_iter(moved().map(|it| it.from.section));
+            let mut runs = before.as_slice().to_vec();
+            runs.retain(|run| !vacated.contains(&run.section));
+            // The new sections follow all others, so the runs stay sorted.
+            let mut places = Vec::from_iter(moved().filter_map(|it| it.to));
+            places.sort_unstable();
+            let blocks = places.chunk_by(|a, b| a.section == b.section && a.seat.abs_diff(b.seat) <= 1);
+            for run in blocks.flat_map(|block| block.chunks(u16::MAX.into())) {
+                let (SeatRef { section, seat: first }, count) = (*run.first()?, run.len() as u16);
+                runs.push(SeatRun { section, count, first });
+            }
+            Some((owner, SeatRuns::from_slice(&runs)))
+        }))
+    }
+
+    /// Completes a move once the seating has the new places.
+    pub(crate) fn finish_move(&mut self, parties: Vec<Party>, moves: &TicketMoves, changes: &mut Vec<Change>) {
+        let (mut reordered, mut refunds) = (BTreeMap::new(), Vec::new());
+        for party in parties {
+            let earlier = party.order.and_then(|id| self.extensions.moved.orders.get(&id));
+            let mut refunded_to = earlier.map(|it| it.refunded_to.clone()).unwrap_or_default();
+            refunds.extend(self.price_difference(&party, &mut refunded_to));
+            let mut tickets = Vec::from_iter((0..=u16::MAX).zip(&party.tickets));
+            tickets.sort_by_key(|(_, ticket)| ticket.to);
+            let positions = Vec::from_iter(tickets.iter().map(|it| it.0));
+            let sold = party.order.and_then(|id| Some(self.orders.get(id)?.sold));
+            if let Some(prices) = self.orders.prices_mut().filter(|_| !positions.is_sorted()) {
+                prices.reorder(sold, party.hold, &positions);
+            }
+            if let Some(order) = party.order {
+                let mut bought = Vec::from_iter(party.tickets.iter().map(|it| (it.number, it.bought)));
+                bought.sort_unstable();
+                let numbers = Vec::from_iter(tickets.iter().map(|(_, it)| it.number));
+                Arc::make_mut(&mut self.extensions.moved.orders)
+                    .insert(order, MovedOrder { numbers, bought, refunded_to });
+            } else {
+                reordered.insert(party.hold, positions);
+            }
+        }
+        self.reorder_checkouts(&reordered);
+        self.extensions.moved.last_request = Some(moves.request);
+        self.announce_move(moves, changes);
+        for (order, amount) in refunds {
+            self.refund_difference(order, amount);
+        }
+    }
+
+    /// Keeps the holders and answers of unpaid orders with their tickets, which have no numbers yet.
+    fn reorder_checkouts(&mut self, reordered: &BTreeMap<HoldId, Vec<u16>>) {
+        let entries = self.vault.checkouts(OrderId(0)..=OrderId(u128::MAX));
+        let changed = Vec::from_iter(entries.filter_map(|(_, number, entry)| {
+            let mut origin = entry.origin;
+            let Origin::Checkout { hold: Some(hold), place: Some(place), .. } = &mut origin else {
+                return None;
+            };
+            // Answers count tickets from 1, after those for the whole order.
+            let first = u16::from(entry.envelope.has_answers());
+            let old = place.checked_sub(first)?;
+            let new = reordered.get(hold)?.iter().position(|it| *it == old)?;
+            *place = first.saturating_add(new as u16);
+            Some((number, origin))
+        }));
+        for (number, origin) in changed {
+            self.vault.set_origin(number, origin);
+        }
+    }
+
+    /// Stores the new venue, notifies the buyers and offers them a refund.
+    fn announce_move(&mut self, moves: &TicketMoves, changes: &mut Vec<Change>) {
+        let mut waiting = core::mem::take(&mut self.extensions.waitlist.waiting);
+        for party in Arc::make_mut(&mut waiting) {
+            let is_retired = |it: &u16| self.section_status(*it) == SectionStatus::Retired;
+            if let Some(section) = party.wanted.section.filter(is_retired) {
+                party.wanted.section = moves.sections.get(&section).copied();
+            }
+        }
+        self.extensions.waitlist.waiting = waiting;
+        let _never_refused = self.put_directory_entry(&moves.announcement, changes);
+    }
+
+    pub(crate) fn check_moved_orders(&self, claim: &mut InvariantReporter<'_>) {
+        for (id, moved) in self.extensions.moved.orders.iter() {
+            let gone = self.after_sale_record(*id).map_or(&[][..], |record| &record.gone);
+            let left = moved.numbers.iter().filter(|it| !gone.contains(it));
+            let mut all = Vec::from_iter(left.chain(gone).map(|it| u32::from(*it)));
+            all.sort_unstable();
+            let is_whole = all.into_iter().eq(0..self.issued_ticket_count(*id));
+            claim("a moved order has each of its tickets once", is_whole, format!("{id:?} {moved:?}"));
+        }
+    }
+}

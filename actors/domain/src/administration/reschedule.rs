@@ -1,0 +1,54 @@
+//! `Reschedule`: changes an event's date, place or sales window, with the prices and entry rules that depend on them.
+
+use std::sync::Arc;
+
+use onsale_core::change::Change;
+use onsale_core::rejection::Rejection;
+
+use super::set_policy::VERSIONS_MAX;
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::event::directory::{DirectoryEntry, NewSchedule, RuleSlots};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn reschedule(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
+        if self.organiser().is_some() {
+            return Err(Rejection::PhaseForbids { phase: self.phase });
+        }
+        if self.directory_version() != new.replaces {
+            return no_seats();
+        }
+        self.check_protocol_capacity()?;
+        if let Some(policy) = &new.policy {
+            if !policy.is_sound() || policy.inventory != self.policy().inventory {
+                return Err(Rejection::RulesInvalid);
+            }
+            check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)?;
+        }
+        // This is the last step that can refuse, and the first that changes anything.
+        if let Some((_, prices)) = self.price_list() {
+            self.set_prices(&Arc::new(RuleSlots::apply(&new.price_slots, &prices)))?;
+        }
+
+        self.changing = true;
+        if let Some(policy) = &new.policy {
+            self.put_policy(Arc::clone(policy));
+        }
+        self.put_directory_entry(new, changes)
+    }
+
+    pub(crate) fn directory_version(&self) -> u64 {
+        let entry = self.extensions.directory_entry.as_ref();
+        entry.map_or(0, |it| it.version)
+    }
+
+    pub(crate) fn put_directory_entry(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
+        let version = self.directory_version();
+        self.extensions.directory_entry = Some(DirectoryEntry {
+            version: version.saturating_add(1).max(new.entry.version).max(self.now_ms),
+            details: Arc::clone(&new.entry.details),
+        });
+        self.send_directory_entry();
+        self.put_schedule(new.schedule, changes)
+    }
+}

@@ -1,0 +1,26 @@
+//! `SetDefaultEmail`: names the destination that gets the event's messages while its policy lists none.
+//!
+//! A new name takes over the position of the old one, so no message is repeated or lost.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox.
+
+use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn set_default_email(&mut self, destination: &String) -> SeatsResult {
+        check_texts([destination])?;
+
+        self.changing = true;
+        let header = &mut self.after_sale.header;
+        if header.uses_default_email()
+            && let Some(position) = header.positions.first_mut()
+        {
+            position.destination.clone_from(destination);
+        }
+        header.default_email.clone_from(destination);
+        self.sync_positions();
+        no_seats()
+    }
+}

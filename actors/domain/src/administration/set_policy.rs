@@ -1,0 +1,84 @@
+//! `SetPolicy`: sets the policy for future orders. A new notification destination starts at the end of the outbox.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use onsale_core::features::Feature;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::event::options::EventOptions;
+use crate::event::policy::Policy;
+use crate::event::schedule::Timetable;
+use crate::sale::Sale;
+
+/// The most policies under which orders were placed.
+pub(crate) const VERSIONS_MAX: usize = 256;
+
+impl Sale {
+    /// Checks everything but whether the inventory fits the venue and its tickets.
+    pub(crate) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
+        if self.membership_plan().is_some() && !crate::promotions::memberships::suits_plan(policy) {
+            return Err(Rejection::RulesInvalid);
+        }
+        if !policy.is_sound() || !self.allows_slots_of(policy) {
+            return Err(Rejection::RulesInvalid);
+        }
+        if self.policy() == policy {
+            return Ok(());
+        }
+        check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)
+    }
+
+    pub(crate) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
+        self.check_policy(policy)?;
+        if self.policy() == policy {
+            return no_seats();
+        }
+        match self.seating.check_inventory(&policy.inventory, &self.venue) {
+            Ok(roles) => {
+                self.changing = true;
+                self.seating.set_roles(roles);
+            }
+            Err(Rejection::InventoryInUse) if self.has(Feature::PlanRevisions) => {
+                let plan = (&*self.venue, &policy.inventory);
+                let revised = self.seating.refit(plan, Vec::new(), &[], &BTreeMap::new())?;
+                // Only `RevisePlan` can give sold passes another day, because watchers must resynchronise.
+                if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty() {
+                    return Err(Rejection::InventoryInUse);
+                }
+                self.changing = true;
+                self.seating.install(revised);
+            }
+            Err(rejection) => return Err(rejection),
+        }
+        self.put_policy(Arc::clone(policy));
+        no_seats()
+    }
+
+    /// Carries out `SetPolicyWithOptions`. Unlike `SetPolicy`, it leaves unpaid orders the terms of their checkout.
+    pub(crate) fn replace_policy(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> SeatsResult {
+        let replaced = Arc::clone(self.policy());
+        let done = self.set_policy_with_options(policy, options)?;
+        self.keep_checkout_terms(&replaced);
+        Ok(done)
+    }
+
+    pub(crate) fn put_policy(&mut self, policy: Arc<Policy>) {
+        let from = self.orders_placed();
+        self.after_sale.timetable = Timetable::new(&policy);
+        let header = &mut self.after_sale.header;
+        // Drop a previous policy under which no order was placed.
+        header.policies.retain(|(first, _)| *first < from);
+        if let Some((_, replaced)) = header.policies.last_mut() {
+            crate::event::schedule::drop_long_calendar(replaced);
+        }
+        header.policies.push((from, policy));
+        // The policy decides which shared codes the event accepts.
+        if let Some(prices) = self.orders.prices_mut() {
+            prices.invalidate_shared();
+        }
+        self.index_entry();
+        self.sync_positions();
+    }
+}

@@ -1,0 +1,39 @@
+//! `SetSchedule`: copies the event's times from the cluster map into the sale's log, so that decisions can use them.
+//! After a change of date or venue, it also notifies buyers and offers them a refund.
+
+use onsale_core::change::Change;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::event::schedule::Schedule;
+use crate::sale::Sale;
+use crate::sale::after_sale::EventStatus;
+
+impl Sale {
+    pub(crate) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
+        // An event that owns its date does not take it from the map.
+        if self.extensions.directory_entry.is_some() {
+            return no_seats();
+        }
+        self.put_schedule(schedule, changes)
+    }
+
+    pub(crate) fn put_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
+        self.changing = true;
+        let stored = &mut self.after_sale.header.schedule;
+        let before = stored.replace(schedule).unwrap_or_default();
+        // `moves` counts the changes of date or venue. Offer refunds if there is a new one, and buyers are affected.
+        if schedule.moves > before.moves
+            && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
+            && self.after_sale_header().status != EventStatus::Cancelled
+        {
+            self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
+        }
+        if schedule.moves > before.moves {
+            self.feed_date_change(schedule.moves);
+        }
+        self.reschedule_payments(schedule.moves > before.moves, changes);
+        self.reschedule_reservations(before.starts_at_ms, changes);
+        self.open_if_due(changes);
+        no_seats()
+    }
+}

@@ -1,0 +1,31 @@
+//! `EndLease`: reclaims the tickets leased to an offline box office that has not reported its sales. The lease must
+//! have expired. The operator must confirm the number of unreported tickets, which may have been sold and become
+//! invalid.
+//!
+//! `planted(..)` enables a deliberate bug for mutation tests, and is always false in production.
+
+use onsale_core::bugs::{Bug, planted};
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::sale::Sale;
+use crate::sale::after_sale::{Lease, LeaseStage};
+
+impl Sale {
+    pub(crate) fn end_lease(&mut self, order: OrderId, accepted: u32, changes: &mut Vec<Change>) -> SeatsResult {
+        let Lease { stage, until_ms, .. } = *self.lease(order)?;
+        if stage != LeaseStage::Open {
+            return no_seats();
+        }
+        if self.now_ms < until_ms && !planted(Bug::LeaseEndedEarly) {
+            return Err(Rejection::LeaseRunning { until_ms });
+        }
+        let unreported = self.unreported(order).len() as u32;
+        if accepted != unreported {
+            return Err(Rejection::RiskNotAccepted { unreported });
+        }
+        self.close_lease(order, LeaseStage::Forced, changes)
+    }
+}

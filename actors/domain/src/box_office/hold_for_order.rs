@@ -1,0 +1,24 @@
+//! `HoldForOrder`: works like `HoldAtCounter`, for a cart whose add-ons may rely on the tickets of any partner's order.
+//!
+//! `holds/add_ons.rs` has the rules.
+
+use onsale_core::change::Change;
+use onsale_core::ids::{HoldId, OrderId};
+
+use crate::command::Request;
+use crate::command::service::SeatsResult;
+use crate::holds::cart::CounterCart;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn hold_for_order(
+        &mut self,
+        request: &Request<'_>,
+        (order, hold): (OrderId, HoldId),
+        cart: &CounterCart,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        // A cart that replaces a live hold keeps that hold's ID, and so stays with the order that it had.
+        self.hold_in_party(order, hold, |sale| sale.hold_at_counter(request, hold, cart, changes))
+    }
+}

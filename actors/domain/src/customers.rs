@@ -1,0 +1,323 @@
+//! The people behind the orders: an organiser's customers, their consents, mailings and visits, what they may do with
+//! their tickets, and the correction and erasure of their data.
+//!
+//! An organiser's customers. A customer has an ID and one or more *keys*: keyed digests of an email address, a phone
+//! number or a partner's subject. Each key lists its *contacts*, which are envelopes in the events' vaults.
+//!
+//! IDs, merges, consents and tags originate here. The rest mirrors the vaults in blocks with checksums, so one comparison
+//! covers new orders, migration, erasure and restores. A key ends once it has neither a contact nor an active consent.
+
+mod change_tags;
+mod confirm_consent;
+pub mod consents;
+mod contacts;
+mod correct_contact;
+mod disown_order;
+mod erase_consents;
+mod erase_customers;
+pub mod mailings;
+mod merge_customers;
+pub mod privacy;
+mod queries;
+mod recipients;
+mod resolve_takeover;
+mod separate_customer;
+mod suppress_addresses;
+pub mod tags;
+mod terms;
+mod ticket_actions;
+mod update_customers;
+pub mod visits;
+mod withdraw_consents;
+
+use std::collections::BTreeMap;
+use std::ops::RangeInclusive;
+
+pub use contacts::{Contact, ContactKind, NodeCall, Scanned, Selection, Viewer, updates};
+pub use correct_contact::Correction;
+use onsale_core::collections::ChunkedSet;
+use onsale_core::ids::SaleId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+use onsale_core::stored::Stored;
+use onsale_core::violation::InvariantReporter;
+pub use queries::{Address, Customer, FindCustomers, FindEvents, GetChecksums, GetCustomerIds, GetMirrors, Lookup};
+pub use recipients::{FindContacts, KeyRange};
+pub use terms::{BuyerTerms, DatedTier, TicketTerms};
+pub use ticket_actions::TicketActions;
+
+pub type Key = u128;
+pub type CustomerId = u64;
+
+/// A block covers 64 consecutive envelope numbers.
+pub const BLOCK_BITS: u32 = 6;
+/// An update with this many blocks fits in a command record.
+const BLOCKS_MAX: usize = 32;
+const KEYS_MAX: u32 = 50;
+
+/// The customers have changed since the command was prepared.
+pub const CHANGED: Rejection = Rejection::ReferenceInUse;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Customers {
+    last_id: CustomerId,
+    mirrors: BTreeMap<SaleId, Mirror>,
+    checksums: ChunkedSet<((SaleId, u32), u64)>,
+    contacts: ChunkedSet<((SaleId, u32), Key)>,
+    /// Each key with its customer, and whether it came from a merged duplicate.
+    keys: ChunkedSet<(Key, (CustomerId, bool))>,
+    consents: ChunkedSet<(Key, consents::Consent)>,
+    tags: tags::Tags,
+    /// This and the following fields are derived.
+    contacts_by_key: ChunkedSet<(Key, (SaleId, u32))>,
+    keys_by_id: ChunkedSet<((CustomerId, bool), Key)>,
+    count: u32,
+}
+
+/// Identifies the state of a vault that the organiser has.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
+pub struct Mirror {
+    /// The XOR of the blocks' checksums.
+    pub checksum: u64,
+    /// The number of erased and expired envelopes.
+    pub erased: u32,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Update {
+    pub event: SaleId,
+    /// The state that it changes. This stops a former leader from restoring an erased key.
+    pub base: Mirror,
+    pub erased: u32,
+    pub blocks: Vec<Block>,
+}
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Block {
+    pub index: u32,
+    /// 0 if the block has no contact.
+    pub checksum: u64,
+    pub contacts: Vec<(u32, Key)>,
+    /// Each former contact of an order, with the current one.
+    pub replaced: Vec<(u32, u32)>,
+}
+
+stored!(Mirror: checksum erased);
+stored!(Update: event base erased blocks);
+stored!(Block: index checksum contacts replaced);
+
+fn numbers_in(block: u32) -> RangeInclusive<u32> {
+    let first = block << BLOCK_BITS;
+    first..=(first | !(u32::MAX << BLOCK_BITS))
+}
+
+impl Block {
+    fn is_valid(&self) -> bool {
+        self.index <= u32::MAX >> BLOCK_BITS
+            && (self.checksum != 0 || self.contacts.is_empty())
+            && self.contacts.is_sorted_by(|a, b| a.0 < b.0)
+            && self.contacts.iter().all(|(number, _)| number >> BLOCK_BITS == self.index)
+    }
+}
+
+impl Customers {
+    pub(crate) fn was_used(&self) -> bool {
+        self.last_id != 0
+    }
+
+    /// Returns the envelopes of the consents whose keys have ended.
+    pub(crate) fn update(&mut self, update: &Update, now_ms: u64) -> Result<Vec<u32>, Rejection> {
+        let (event, blocks, mut mirror) = (update.event, &update.blocks, update.base);
+        let is_valid = blocks.len() <= BLOCKS_MAX
+            && blocks.is_sorted_by(|a, b| a.index > b.index)
+            && blocks.iter().all(Block::is_valid);
+        if !is_valid || mirror != self.mirror(event) {
+            return Err(CHANGED);
+        }
+
+        // Additions come first, so that a contact that has only moved keeps its customer.
+        for &(number, key) in blocks.iter().rev().flat_map(|block| &block.contacts) {
+            self.contacts.insert(((event, number), key));
+            self.contacts_by_key.insert((key, (event, number)));
+            if self.owner(key).is_none() {
+                self.add_customer(key, now_ms);
+            }
+        }
+        let successors = BTreeMap::from_iter(blocks.iter().flat_map(|it| &it.replaced).copied());
+        let mut envelopes = Vec::new();
+        for block in blocks {
+            let listed = self.contacts_in(event, numbers_in(block.index));
+            for (number, key) in Vec::from_iter(listed.filter(|it| block.contacts.binary_search(it).is_err())) {
+                self.contacts.remove(&((event, number), key));
+                self.contacts_by_key.remove(&(key, (event, number)));
+                let successor = successors.get(&number).and_then(|it| self.contacts_in(event, *it..=*it).next());
+                envelopes.extend(self.end_unused(key, successor.map(|(_, key)| key)));
+            }
+            let place = (event, block.index);
+            let old = self.checksums.range((place, 0)..=(place, u64::MAX)).next().map_or(0, |it| it.1);
+            self.checksums.remove(&(place, old));
+            if block.checksum != 0 {
+                self.checksums.insert((place, block.checksum));
+            }
+            mirror.checksum ^= old ^ block.checksum;
+        }
+        mirror.erased = update.erased;
+        if mirror == Mirror::default() {
+            self.mirrors.remove(&event);
+        } else {
+            self.mirrors.insert(event, mirror);
+        }
+        Ok(envelopes)
+    }
+
+    /// Ends a key unless it is in use, and returns the envelopes of its consents. `successor` has its last contact now.
+    fn end_unused(&mut self, key: Key, successor: Option<Key>) -> Vec<u32> {
+        if self.contacts_of(key).next().is_some() || self.is_subscribed(key) {
+            return Vec::new();
+        }
+        let Some(id) = self.unlink(key) else {
+            return Vec::new();
+        };
+        let remaining = self.keys_of(id).next().map(|(key, _)| key);
+        self.tags.pass_on(key, remaining.or(successor));
+        // If a correction has moved everything to another address, the older of the two IDs survives.
+        if remaining.is_none()
+            && let Some((heir, _)) = successor.and_then(|key| self.owner(key))
+            && heir > id
+        {
+            for (key, is_merged) in Vec::from_iter(self.keys_of(heir)) {
+                self.link(key, id, is_merged);
+            }
+        }
+        self.trim_consents(key, 0)
+    }
+
+    /// Gives the duplicate's keys to the customer.
+    pub(crate) fn merge(&mut self, customer: CustomerId, duplicate: CustomerId) -> Result<(), Rejection> {
+        if customer == duplicate || !self.has(customer) || !self.has(duplicate) {
+            return Err(CHANGED);
+        }
+        if self.keys_of(customer).chain(self.keys_of(duplicate)).count() > KEYS_MAX as usize {
+            return Err(Rejection::TooMuchToKeep { max: KEYS_MAX });
+        }
+        // An only key is the one that staff chose to keep, even if it once came from a duplicate.
+        if let &[(key, _)] = Vec::from_iter(self.keys_of(customer)).as_slice() {
+            self.link(key, customer, false);
+        }
+        for (key, _) in Vec::from_iter(self.keys_of(duplicate)) {
+            self.link(key, customer, true);
+        }
+        Ok(())
+    }
+
+    /// Makes each key but the first a customer of its own.
+    pub(crate) fn separate(&mut self, customer: CustomerId, now_ms: u64) -> Result<(), Rejection> {
+        if !self.has(customer) {
+            return Err(CHANGED);
+        }
+        for (key, _) in Vec::from_iter(self.keys_of(customer).skip(1)) {
+            self.add_customer(key, now_ms);
+        }
+        Ok(())
+    }
+
+    fn add_customer(&mut self, key: Key, now_ms: u64) {
+        // IDs follow the time, so that those lost in a restore are not given to other people.
+        self.last_id = self.last_id.saturating_add(1).max(now_ms << 12);
+        self.link(key, self.last_id, false);
+    }
+
+    fn link(&mut self, key: Key, id: CustomerId, is_merged: bool) {
+        self.unlink(key);
+        self.count = self.count.saturating_add(u32::from(!self.has(id)));
+        self.keys.insert((key, (id, is_merged)));
+        self.keys_by_id.insert(((id, is_merged), key));
+    }
+
+    fn unlink(&mut self, key: Key) -> Option<CustomerId> {
+        let owner = self.owner(key)?;
+        self.keys.remove(&(key, owner));
+        self.keys_by_id.remove(&(owner, key));
+        self.count = self.count.saturating_sub(u32::from(!self.has(owner.0)));
+        Some(owner.0)
+    }
+
+    fn mirror(&self, event: SaleId) -> Mirror {
+        self.mirrors.get(&event).copied().unwrap_or_default()
+    }
+
+    fn has(&self, id: CustomerId) -> bool {
+        self.keys_of(id).next().is_some()
+    }
+
+    fn owner(&self, key: Key) -> Option<(CustomerId, bool)> {
+        let mut found = self.keys.range((key, (0, false))..=(key, (u64::MAX, true)));
+        found.next().map(|(_, owner)| owner)
+    }
+
+    /// Returns the customer's own key first, and then those of merged duplicates.
+    fn keys_of(&self, id: CustomerId) -> impl Iterator<Item = (Key, bool)> {
+        let found = self.keys_by_id.range(((id, false), 0)..=((id, true), Key::MAX));
+        found.map(|((_, is_merged), key)| (key, is_merged))
+    }
+
+    /// Returns the contacts of the newest event first.
+    fn contacts_of(&self, key: Key) -> impl Iterator<Item = (SaleId, u32)> {
+        let all = (key, (SaleId(0), 0))..=(key, (SaleId(u64::MAX), u32::MAX));
+        self.contacts_by_key.range(all).rev().map(|(_, contact)| contact)
+    }
+
+    fn contacts_in(&self, event: SaleId, numbers: RangeInclusive<u32>) -> impl Iterator<Item = (u32, Key)> {
+        let all = ((event, *numbers.start()), 0)..=((event, *numbers.end()), Key::MAX);
+        self.contacts.range(all).map(|((_, number), key)| (number, key))
+    }
+
+    fn with_indexes(mut self) -> Customers {
+        self.contacts_by_key = self.contacts.iter().map(|(contact, key)| (key, contact)).collect();
+        self.keys_by_id = self.keys.iter().map(|(key, owner)| (owner, key)).collect();
+        let mut last = None;
+        let firsts = self.keys_by_id.iter().filter(|((id, _), _)| last.replace(*id) != Some(*id));
+        self.count = firsts.count() as u32;
+        self
+    }
+
+    pub(crate) fn check(&self, claim: &mut InvariantReporter<'_>) {
+        let mut used = Vec::from_iter(self.contacts_by_key.iter().map(|(key, _)| key));
+        used.extend(self.active_from(0).map(|(key, _)| key));
+        used.sort_unstable();
+        used.dedup();
+        claim("an assigned tag exists, and so does its key", self.has_sound_tags(), String::new());
+        claim(
+            "a key has one customer exactly while it has a contact or an active consent",
+            self.keys.iter().map(|(key, _)| key).eq(used),
+            String::new(),
+        );
+        claim("the indexes of customers match their tables", self.clone().with_indexes() == *self, String::new());
+    }
+}
+
+impl Stored for Customers {
+    fn put(&self, out: &mut Vec<u8>) {
+        self.last_id.put(out);
+        self.mirrors.put(out);
+        self.checksums.put(out);
+        self.contacts.put(out);
+        self.keys.put(out);
+        self.consents.put(out);
+        self.tags.put(out);
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        let stored = Customers {
+            last_id: Stored::take(bytes)?,
+            mirrors: Stored::take(bytes)?,
+            checksums: Stored::take(bytes)?,
+            contacts: Stored::take(bytes)?,
+            keys: Stored::take(bytes)?,
+            consents: Stored::take(bytes)?,
+            tags: Stored::take(bytes)?,
+            ..Customers::default()
+        };
+        Some(stored.with_indexes())
+    }
+}

@@ -1,0 +1,21 @@
+//! `ChangeTags`: saves or deletes one of an organiser's tags, or changes those of a customer.
+
+use std::sync::Arc;
+
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::customers::tags::TagChange;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
+        if let TagChange::Delete { id } = change
+            && self.organiser().is_some_and(|it| it.mailings.needs_tag(*id))
+        {
+            return Err(Rejection::ReferenceInUse);
+        }
+        Arc::make_mut(&mut self.organiser_mut()?.customers).change_tags(change)?;
+        no_seats()
+    }
+}

@@ -1,0 +1,29 @@
+//! `ConfirmConsent`: records a consent to marketing that an address's owner has confirmed. An active one stays as it is,
+//! unless it was suppressed before this order.
+
+use std::sync::Arc;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::customers::Key;
+use crate::customers::consents::Source;
+use crate::orders::vault::{Envelope, Origin};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn confirm_consent(&mut self, key: Key, source: Source, envelope: &Arc<Envelope>) -> SeatsResult {
+        self.vault.check_new(envelope)?;
+        let customers = &self.organiser_mut()?.customers;
+        if customers.has_confirmed(key, source) {
+            return no_seats();
+        }
+        customers.check_request(key, source)?;
+
+        let (origin, now_ms) = (Origin::Order { order: source.order }, self.now_ms);
+        let number = self.store_envelope((source.partner, false), origin, envelope, None, Vec::new());
+        let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
+        for old in customers.confirm(key, source, number, now_ms) {
+            self.vault.remove(old);
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,9 @@
+//! The end of personal data: how long it is kept, and the commands that expire, erase and re-encrypt it.
+
+mod erase_envelopes;
+mod expire_envelopes;
+mod expire_texts;
+pub mod retention;
+mod rewrap_envelopes;
+
+pub use expire_texts::TextTerm;

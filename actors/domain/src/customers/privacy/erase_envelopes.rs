@@ -1,0 +1,47 @@
+//! `EraseEnvelopes`: erases encrypted personal data with its keys and search tags. Orders and tickets stay valid.
+//!
+//! The command contains only entry numbers. It makes every node scrub its files, even if the list is empty.
+//!
+//! To *scrub* files is to rewrite or delete the logs and snapshots that still contain erased data.
+
+use std::collections::BTreeSet;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn erase_envelopes(&mut self, numbers: &[u32]) -> SeatsResult {
+        check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
+
+        self.changing = true;
+        self.keep_counting(numbers);
+        // Also remove the waiting-room visitors who joined under these names, and staff notes about these orders.
+        self.withdraw_entrants(numbers);
+        self.erase_reversal_notes(numbers);
+        let erased = self.vault.erase(numbers);
+        let header = self.vault.header_mut();
+        header.erased = header.erased.saturating_add(erased);
+        no_seats()
+    }
+
+    /// Removes the notes of the orders to which these vault entries belong, and of their successors through exchanges.
+    pub(crate) fn erase_reversal_notes(&mut self, envelopes: &[u32]) {
+        let order_of = |number: &u32| match self.vault.get(*number)?.origin {
+            Origin::Order { order } | Origin::Ticket { order, .. } | Origin::Recipient { order, .. } => Some(order),
+            _ => None,
+        };
+        let mut orders = Vec::from_iter(envelopes.iter().filter_map(order_of));
+        let (mut visited, mut notes) = (BTreeSet::new(), Vec::new());
+        while let Some(order) = orders.pop() {
+            if let Some(record) = self.after_sale_record(order).filter(|_| visited.insert(order)) {
+                orders.extend(record.exchanges.iter().map(|(_, new)| new).chain(&record.funded_orders));
+                notes.extend(self.reversals(order).iter().filter_map(|it| it.note));
+                notes.extend(self.exchange_notes(order));
+            }
+        }
+        for note in notes {
+            self.vault.remove(note);
+        }
+    }
+}

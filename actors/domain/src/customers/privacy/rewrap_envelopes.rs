@@ -1,0 +1,57 @@
+//! `RewrapEnvelopes`: replaces the wrapped data keys of encrypted personal data after a rotation of the master key.
+//!
+//! It counts as an erasure, so that every node scrubs the old wrapped keys from its files.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. To *scrub* files is to rewrite or delete
+//! the logs and snapshots that still contain erased data.
+
+use std::collections::BTreeMap;
+use std::sync::Arc;
+
+use crate::administration::import::Item;
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Envelope};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> SeatsResult {
+        check_len(keys.len(), ENVELOPES_PER_COMMAND_MAX)?;
+
+        self.changing = true;
+        for ((number, fingerprint), key) in keys {
+            self.vault.rewrap(*number, *fingerprint, key);
+        }
+        // Erasing nothing still triggers the scrub.
+        self.vault.erase(&[]);
+        no_seats()
+    }
+
+    /// Counts the envelopes by the master key that opens them. Those of an unfinished exchange or import count too,
+    /// although they can be rewrapped only once they are in the vault.
+    pub fn envelopes_by_key(&self) -> BTreeMap<u64, u32> {
+        let mut counts = self.vault.counts_by_master_key().clone();
+        let mut count = |envelope: Option<&Arc<Envelope>>| {
+            if let Some(envelope) = envelope {
+                let count = counts.entry(envelope.key_id()).or_default();
+                *count = count.saturating_add(1);
+            }
+        };
+        for rebooking in &self.after_sale_header().rebookings {
+            count(rebooking.contact.as_ref());
+            count(rebooking.trade_in.note.as_ref());
+            for (_, holder) in &rebooking.holders {
+                count(holder.as_ref());
+            }
+        }
+        let import = &self.after_sale_header().imports.current;
+        let batches = import.iter().flat_map(|import| &import.batches);
+        for item in batches.flat_map(|batch| batch.iter()) {
+            match item {
+                Item::Order { order } => count(order.contact.as_ref()),
+                Item::Holder { holder, .. } => count(Some(holder)),
+                Item::Voucher { .. } | Item::Block { .. } => {}
+            }
+        }
+        counts
+    }
+}

@@ -1,0 +1,20 @@
+//! `SuppressAddresses`: ends the campaigns to addresses that a mail server has refused for good. Their consents stay.
+
+use std::sync::Arc;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::customers::Key;
+use crate::customers::mailings::WINDOW;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn suppress_addresses(&mut self, keys: &[Key]) -> SeatsResult {
+        check_len(keys.len(), WINDOW)?;
+        let now_ms = self.now_ms;
+        let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
+        for key in keys {
+            customers.suppress(*key, now_ms);
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,38 @@
+//! `RecordVisit`: records an entry or exit with a membership card. The node has checked that the card admits here.
+
+use onsale_core::change::Change;
+use onsale_core::features::Feature;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::promotions::memberships::{CardKey, Visit};
+use crate::sale::Sale;
+use crate::sale::after_sale::EventStatus;
+
+impl Sale {
+    pub(crate) fn record_visit(
+        &mut self,
+        card: CardKey,
+        visit: Visit,
+        needs_place: bool,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        if self.after_sale_header().status == EventStatus::Cancelled {
+            return Err(Rejection::EventCancelled);
+        }
+        if self.vault.terms().real_names {
+            return Err(Rejection::DocumentNeeded);
+        }
+        if !self.check_visit(card, visit)? {
+            return no_seats();
+        }
+        if !visit.is_exit && self.has(Feature::CardPlaces) {
+            let place = self.take_card_place(card, visit.day, changes);
+            if needs_place {
+                place?;
+            }
+        }
+        self.put_visit(card, visit);
+        no_seats()
+    }
+}

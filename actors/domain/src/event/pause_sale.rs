@@ -1,0 +1,18 @@
+//! `PauseSale`: temporarily stops new holds. Existing holds stay, and can be confirmed.
+
+use onsale_core::change::Change;
+use onsale_core::outcome::{Done, SeatRuns};
+use onsale_core::rejection::{Phase, Rejection};
+
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn pause_sale(&mut self, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
+        if self.phase != Phase::Open {
+            return Err(Rejection::PhaseForbids { phase: self.phase });
+        }
+        self.changing = true;
+        self.set_phase(Phase::Paused, changes);
+        Ok(self.done(0, SeatRuns::default()))
+    }
+}

@@ -1,0 +1,96 @@
+//! Derives each section's product from the plan and the policy.
+
+use std::collections::BTreeSet;
+
+use onsale_core::ids::SeatRef;
+use onsale_core::product::{Product, ProductKind};
+use onsale_core::venue::SectionPlan;
+
+use crate::sale::Sale;
+
+impl Sale {
+    /// Returns the price category of a place.
+    pub(crate) fn category(&self, place: SeatRef) -> u16 {
+        match self.venue.sections.get(usize::from(place.section)) {
+            Some(SectionPlan::General { category, .. }) => *category,
+            _ => self.seating.category(place).unwrap_or(u16::MAX),
+        }
+    }
+
+    /// Returns the category of a held or sold place that was priced at `at_ms`.
+    pub fn category_at(&self, place: SeatRef, at_ms: u64) -> u16 {
+        let former = self.extensions.plan.former_category(place, at_ms);
+        former.unwrap_or_else(|| self.category(place))
+    }
+
+    /// Describes a section, with the entry periods of all ticket types.
+    pub fn product(&self, section: u16) -> Product<'_> {
+        self.describe_product(section, None)
+    }
+
+    pub fn product_of_type(&self, section: u16, ticket_type: &str) -> Product<'_> {
+        self.describe_product(section, Some(ticket_type))
+    }
+
+    pub fn product_kind(&self, section: u16) -> ProductKind {
+        self.product_role(section).0
+    }
+
+    /// Returns whether a product says nothing about when its buyer comes: an add-on, or a ticket without any times in an
+    /// event with timed entry.
+    pub fn is_undated(&self, product: &Product<'_>) -> bool {
+        let mut slots = self.inventory().slots.iter();
+        product.starts_ms.is_none()
+            && product.validity() == (0, 0)
+            && match product.kind {
+                ProductKind::AddOn => true,
+                ProductKind::Pass => false,
+                _ => slots.any(|it| self.product_kind(it.section) == ProductKind::TimedEntry),
+            }
+    }
+
+    /// Counts a section's places that are not sold, held or blocked.
+    pub fn available_places(&self, section: u16) -> u32 {
+        self.seating.available_places(section)
+    }
+
+    fn describe_product(&self, section: u16, ticket_type: Option<&str>) -> Product<'_> {
+        let (kind, related) = self.product_role(section);
+        let timetable = &self.after_sale.timetable;
+        let periods: BTreeSet<_> = timetable
+            .rules_in(self.policy(), section)
+            .filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)))
+            .map(|rule| (rule.from_ms, rule.until_ms))
+            .collect();
+        let slot = timetable.slot(section).copied();
+        let starts_ms = slot
+            .map(|slot| slot.starts_ms)
+            .or_else(|| self.departs_ms(section))
+            .or_else(|| self.own_day_ms(*periods.first()?));
+        Product { kind, related, slot, periods, starts_ms }
+    }
+
+    /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
+    fn own_day_ms(&self, (from_ms, until_ms): (u64, u64)) -> Option<u64> {
+        let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
+        // A warm-up day is over when other tickets still enter. If none do, the event just has no late entry.
+        let gates_close_ms = self.after_sale.timetable.gates_close_ms();
+        let is_warm_up =
+            from_ms > 0 && (1..=event_ms).contains(&until_ms) && gates_close_ms.is_none_or(|at_ms| at_ms > event_ms);
+        (from_ms > event_ms || is_warm_up).then_some(from_ms)
+    }
+
+    fn product_role(&self, section: u16) -> (ProductKind, &[u16]) {
+        self.seating.product_role(section).unwrap_or_else(|| {
+            let plan = self.venue().sections.get(usize::from(section));
+            let kind = if self.after_sale.timetable.slot(section).is_some() {
+                ProductKind::TimedEntry
+            } else if matches!(plan, Some(SectionPlan::Seated { .. })) {
+                ProductKind::Seats
+            } else {
+                ProductKind::Admission
+            };
+            (kind, &[])
+        })
+    }
+}

@@ -1,0 +1,64 @@
+//! The partners that may sell an event. The directory owns this fact, and the event's leader copies it into the log
+//! ahead of the calls to which it applies.
+//!
+//! A partner that is not admitted starts nothing new. It can complete its holds, and serve its orders.
+
+use std::collections::BTreeSet;
+
+use onsale_core::ids::PartnerId;
+use onsale_core::orders::Deal;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+
+use crate::command::{Command, CommandKind, Request, Service};
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Sellers {
+    /// Whether only the `exceptions` are admitted. Otherwise all other partners are.
+    pub is_restricted: bool,
+    pub exceptions: BTreeSet<PartnerId>,
+    /// Identifies the directory's history. A restore or a recovery begins another, in which versions may be lower.
+    pub history: u64,
+    pub map_version: u64,
+    /// The idempotency key that the last `AdmitLostHold` has exempted.
+    pub lost_hold_key: Option<u128>,
+}
+
+stored!(Sellers: is_restricted exceptions history map_version lost_hold_key);
+
+impl Sellers {
+    /// Returns whether this admits other partners than the event's copy, and does not come from an older directory.
+    pub fn supersedes(&self, current: Option<&Sellers>) -> bool {
+        let Some(current) = current else {
+            return self.is_restricted || !self.exceptions.is_empty();
+        };
+        (self.history != current.history || self.map_version >= current.map_version)
+            && (self.is_restricted != current.is_restricted || self.exceptions != current.exceptions)
+    }
+}
+
+impl Sale {
+    #[inline]
+    pub(crate) fn check_seller(&self, partner: PartnerId) -> Result<(), Rejection> {
+        match &self.extensions.sellers {
+            Some(it) if it.exceptions.contains(&partner) != it.is_restricted => Err(Rejection::PartnerNotAdmitted),
+            _ => Ok(()),
+        }
+    }
+
+    /// Checks the commands that take places or win a buyer without `place_hold`, which checks for itself.
+    pub(crate) fn check_new_business(&self, request: &Request<'_>) -> Result<(), Rejection> {
+        use CommandKind::*;
+        let is_new = match (&request.command, request.command.kind()) {
+            (_, HoldAtCounter | HoldForOrder | HoldRenewal | LeaseSeats | ReserveHold) => true,
+            (_, JoinRoom | JoinWithNames | JoinWaitlist | WaitForTickets | AskReminder) => true,
+            (Command::ChangeHold(change), _) => !change.lines.is_empty(),
+            (Command::Service(service), _) => {
+                matches!(&**service, Service::MakeDeal { ask } if matches!(ask.deal, Deal::Resale { .. }))
+            }
+            _ => false,
+        };
+        if is_new { self.check_seller(request.partner) } else { Ok(()) }
+    }
+}

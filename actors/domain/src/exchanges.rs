@@ -1,0 +1,20 @@
+//! Tickets that change for others, or change hands: exchanges within an event and between events, resale, add-ons that
+//! are bought later, and the waiting list.
+
+mod begin_exchange;
+pub mod between_events;
+mod counter_quote;
+mod end_offer;
+mod end_turn;
+mod hold_add_ons;
+pub mod make_deal;
+mod offer_ticket;
+mod rebook;
+mod rebooking;
+mod request_exchange;
+mod stage_exchange;
+pub mod waitlist;
+
+pub use counter_quote::CounterQuote;
+pub use rebook::RebookStep;
+pub use rebooking::{RebookDecision, Rebooking, TradeIn};

@@ -1,0 +1,203 @@
+//! The old event's half of an exchange: it takes its tickets back, and gives their value as credit.
+
+use std::sync::Arc;
+
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+use onsale_core::outcome::SeatRuns;
+use onsale_core::rejection::Rejection;
+
+use super::{Exchange, ExchangeWork};
+use crate::exchanges::{CounterQuote, RebookDecision, TradeIn};
+use crate::money::ledger::{Account, Cause};
+use crate::orders::outbox::OutboxTopic;
+use crate::orders::till::Purpose;
+use crate::orders::vault::{Envelope, Origin};
+use crate::protocol::Transaction;
+use crate::returns::removal::Removal;
+use crate::sale::Sale;
+use crate::sale::after_sale::Fund;
+
+impl Sale {
+    /// Quotes an exchange for tickets of another event, which cost `total`.
+    pub fn quote_trade_in(
+        &self,
+        tickets: (OrderId, &[u16]),
+        total: i64,
+        is_overridden: bool,
+        now_ms: u64,
+    ) -> Result<CounterQuote, Rejection> {
+        let old = self.check_trade_in(tickets, total, is_overridden, now_ms.max(self.now_ms))?;
+        Ok(self.counter_quote(&old, total))
+    }
+
+    /// Returns the decision about exchanging tickets of `order` for `new_order`, once there is one.
+    pub fn rebooked(&self, order: OrderId, new_order: OrderId) -> Option<RebookDecision> {
+        let decisions = &self.after_sale_record(order)?.rebooked;
+        decisions.iter().find(|it| it.order == new_order).copied()
+    }
+
+    /// Returns the latest transaction that exchanges tickets of `order` for `new_order`.
+    pub fn exchange_transaction(&self, order: OrderId, new_order: OrderId) -> Option<&Transaction> {
+        let protocol = self.protocol();
+        let records = protocol.closed.values().chain(protocol.open.values());
+        records.rev().find(|record| {
+            let trade_in = record.exchange().map(|it| &it.exchange.trade_in);
+            record.is_coordinator() && trade_in.is_some_and(|it| (it.order, it.new_order) == (order, new_order))
+        })
+    }
+
+    pub(super) fn has_traded_in(&self, trade_in: &TradeIn) -> bool {
+        self.rebooked(trade_in.order, trade_in.new_order)
+            .is_some_and(|it| it.event == trade_in.new_event && it.reversal.is_some())
+    }
+
+    /// Plans the removal of the tickets under the terms of `at_ms`, if they are still worth what the clerk quoted.
+    pub(crate) fn check_quoted_trade_in(&self, cmd: &TradeIn, at_ms: u64) -> Result<Removal, Rejection> {
+        let old = self.check_trade_in((cmd.order, &cmd.places), cmd.total, cmd.is_overridden, at_ms)?;
+        let quote = self.counter_quote(&old, cmd.total);
+        if (quote.credit, quote.refund) != (cmd.credit, cmd.refund) {
+            return Err(Rejection::AmountNotAllowed { most: quote.credit.unsigned_abs() });
+        }
+        Ok(old)
+    }
+
+    /// Plans the removal of the tickets, if their credit still has the sources that the new event expects.
+    pub(super) fn check_unchanged(&self, work: &ExchangeWork) -> Result<Removal, Rejection> {
+        let cmd = &work.exchange.trade_in;
+        let old = self.check_quoted_trade_in(cmd, work.at_ms)?;
+        if self.credits(&old, cmd.credit) != work.inheritance.credits {
+            let most = cmd.credit.unsigned_abs();
+            return Err(Rejection::AmountNotAllowed { most });
+        }
+        Ok(old)
+    }
+
+    /// Takes the tickets back and lends their credit to the new order, or changes nothing.
+    pub(super) fn accept_trade_in(
+        &mut self,
+        work: &ExchangeWork,
+        note: Option<&Arc<Envelope>>,
+        changes: &mut Vec<Change>,
+    ) -> Result<(), Rejection> {
+        let (cmd, [own, new]) = (&work.exchange.trade_in, work.exchange.links());
+        let old = self.check_unchanged(work)?;
+        let fee = old.retained().saturating_sub(old.withheld);
+        let pass_on = |sale: &mut Sale| {
+            let remove = |sale: &mut Sale| sale.apply_removal(old, cmd.credit, changes);
+            let (seats, funds) = if work.cart.as_ref().is_some_and(|it| it.has_old_discount) {
+                sale.keeping_shared_use(cmd.order, remove)
+            } else {
+                remove(sale)
+            };
+            sale.lend(own, new, &funds, fee);
+            sale.draft(Account::Clearing, Fund::total(&funds).saturating_neg());
+            sale.post(Cause::Exchange, cmd.order);
+            Ok(seats)
+        };
+        self.trade_in(cmd, note, |sale| {
+            if work.exchange.by_buyer {
+                pass_on(sale)
+            } else {
+                sale.with_till_entries(&cmd.tender, Purpose::Exchange, &[cmd.order], pass_on)
+            }
+        })
+    }
+
+    /// Runs `take_back`, which removes the old tickets, and records the decision.
+    pub(crate) fn trade_in(
+        &mut self,
+        cmd: &TradeIn,
+        note: Option<&Arc<Envelope>>,
+        take_back: impl FnOnce(&mut Sale) -> Result<SeatRuns, Rejection>,
+    ) -> Result<(), Rejection> {
+        // The trade-in appends a reversal, the record of the returned tickets, at this index.
+        let index = self.reversals(cmd.order).len();
+        self.with_reversal_note(cmd.order, note, |sale| {
+            let seats = take_back(sale)?;
+            let tickets = sale.reversals(cmd.order).get(index).map_or(0, |it| it.tickets);
+            let tally = &mut sale.after_sale.header.tally;
+            tally.exchanged = tally.exchanged.saturating_add(tickets);
+            sale.release_withheld(cmd.order);
+            Ok(seats)
+        })?;
+        self.record_rebooking(cmd, Some(index as u32));
+        Ok(())
+    }
+
+    /// Records the decision with the old order, if that exists. Only the resolver replaces a refusal.
+    pub(crate) fn record_rebooking(&mut self, cmd: &TradeIn, reversal: Option<u32>) {
+        if self.orders.get(cmd.order).is_none() {
+            return;
+        }
+        let (event, order) = (cmd.new_event, cmd.new_order);
+        self.changing = true;
+        self.change_after_sale_record(cmd.order, |record| {
+            record.rebooked.retain(|it| it.order != order || it.reversal.is_some());
+            record.rebooked.push(RebookDecision { event, order, reversal });
+        });
+    }
+
+    /// Returns the vault's numbers of the notes that wait for an exchange of this order.
+    pub(crate) fn exchange_notes(&self, order: OrderId) -> impl Iterator<Item = u32> {
+        self.prepared_exchanges(true)
+            .filter(move |work| work.exchange.trade_in.order == order)
+            .filter_map(|work| self.waiting_note(work))
+    }
+
+    fn waiting_note(&self, work: &ExchangeWork) -> Option<u32> {
+        // A reinstatement may have given the number to another entry.
+        let (number, order) = (work.note?, work.exchange.trade_in.order);
+        let is_attached = self.reversals(order).iter().any(|it| it.note == work.note);
+        (!is_attached && self.vault.get(number)?.origin == Origin::Note { order }).then_some(number)
+    }
+
+    /// Removes the note from the vault, and returns it if it can be stored again.
+    pub(super) fn take_exchange_note(&mut self, work: &ExchangeWork) -> Option<Arc<Envelope>> {
+        let number = self.waiting_note(work)?;
+        let note = self.vault.remove(number)?.envelope;
+        self.vault.check_new(&note).is_ok().then_some(note)
+    }
+
+    /// Refunds the credit to its sources, because the new tickets are lost. The record of a difference that was paid at
+    /// the counter is lost with them, so this order takes it over, and owes it. Returns whether there was any money.
+    pub(super) fn refund_credit(&mut self, exchange: &Exchange) -> bool {
+        let (cmd, [_, new]) = (&exchange.trade_in, exchange.links());
+        let order = cmd.order;
+        let due = if exchange.by_buyer { 0 } else { exchange.due() };
+        let mut money = self.money_of(order);
+        let Some(number) = self.rebooked(order, cmd.new_order).and_then(|it| it.reversal) else {
+            return false;
+        };
+        let reversal = money.reversals.get_mut(number as usize);
+        // An earlier compensation has changed these amounts.
+        let Some(reversal) = reversal.filter(|it| (it.credit, it.amount()) == (cmd.credit, cmd.refund)) else {
+            return false;
+        };
+        let mut repaid = self.recall_from(order, new);
+        if due > 0 {
+            let flows = [due, due.saturating_neg()].map(|amount| (self.now_ms, amount));
+            self.change_after_sale_record(order, |record| record.at_partner.extend(flows));
+            self.add_till_entry(&cmd.tender, Purpose::Exchange, order, due);
+            repaid.by_partner = repaid.by_partner.saturating_add(due);
+        }
+        reversal.credit = 0;
+        for (total, more) in [
+            (&mut reversal.to_provider, repaid.to_provider),
+            (&mut reversal.to_voucher, repaid.to_voucher),
+            (&mut reversal.by_partner, repaid.by_partner),
+            (&mut money.unpaid, repaid.by_partner),
+        ] {
+            *total = total.saturating_add(more);
+        }
+        self.put_money(order, money);
+        self.change_after_sale_record(order, |record| {
+            record.returned = record.returned.saturating_add(repaid.amount())
+        });
+        self.mark_order_changed(order);
+        self.feed_refund(order, number);
+        self.notify(order, OutboxTopic::PaymentChanged);
+        self.refund_exchange_fee(order, new);
+        cmd.credit > 0 || due > 0
+    }
+}

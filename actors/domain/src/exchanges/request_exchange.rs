@@ -1,0 +1,97 @@
+//! `RequestExchange`: a buyer exchanges tickets of another event for their hold in this one. A provider collects any
+//! difference first. The new order's ID identifies the request, so a repeat changes nothing.
+
+use std::sync::Arc;
+
+use onsale_core::change::Change;
+use onsale_core::ids::{PartnerId, VisitorId};
+use onsale_core::orders::{Deal, Money};
+use onsale_core::price::ShortString;
+use onsale_core::rejection::Rejection;
+
+use crate::command::Request;
+use crate::command::service::{SeatsResult, no_seats};
+use crate::exchanges::between_events::Exchange;
+use crate::holds::buyer_limits::{BuyerCheck, Inbox};
+use crate::orders::vault::Envelope;
+use crate::sale::Sale;
+
+impl Sale {
+    /// Refuses a hold that something else has pinned.
+    pub(crate) fn guard_exchange_request(&self, exchange: &Exchange, partner: PartnerId) -> Result<(), Rejection> {
+        let (order, hold) = (exchange.trade_in.new_order, exchange.hold);
+        match self.exchange_progress(order, hold, partner) {
+            Some(_) => Ok(()),
+            None => self.check_unpinned_checkout(hold, order, partner),
+        }
+    }
+
+    pub(crate) fn request_exchange(
+        &mut self,
+        request: &Request<'_>,
+        (exchange, provider, email_changes): (&Arc<Exchange>, ShortString, u32),
+        (contact, check): (Option<&Arc<Envelope>>, Option<BuyerCheck>),
+        holders: &[Option<Arc<Envelope>>],
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
+        let (order, due) = (trade_in.new_order, trade_in.total.saturating_sub(trade_in.credit));
+        if self.exchange_progress(order, hold, partner).is_some() {
+            return no_seats();
+        }
+        if !exchange.by_buyer || exchange.seller != partner || exchange.old_event == trade_in.new_event {
+            return Err(Rejection::UnknownHold);
+        }
+        let (held, _) = self.check_exchange_cart(exchange)?;
+        let new = self.orders.check_new(order)?;
+        let ended = self.check_new_request(order)?;
+        self.check_protocol_capacity()?;
+        if self.price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price)) {
+            return Err(Rejection::GroupOpen);
+        }
+        let deal = Deal::DateExchange;
+        if due > 0 {
+            self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
+            self.orders.check_payment_capacity()?;
+            // This refuses a bank transfer.
+            self.check_slow_payment((order, held.hold()), provider, Some(&deal))?;
+        }
+        // Unlike staff, a buyer cannot add what the vault refuses later.
+        self.vault.check_all(holders.iter().flatten().chain(contact))?;
+        let named = (0..=u16::MAX).zip(holders).take(exchange.ticket_types.len());
+        let named = Vec::from_iter(named.filter_map(|(place, it)| Some((place, it.clone()?))));
+        named.iter().try_for_each(|(_, it)| self.check_holder(it))?;
+        if named.is_empty() && self.vault.terms().real_names {
+            return Err(Rejection::DocumentNeeded);
+        }
+        // The holders come from the old tickets, so the shop cannot fill in those who were named in the queue.
+        if let Some(room) = self.room().filter(|_| self.is_high_demand())
+            && let Some(visitor) = room.status(VisitorId(held.hold().buyer.0), partner)
+        {
+            let registered = named.iter().filter(|(_, it)| self.is_registered(visitor.number, it));
+            if registered.count() < exchange.ticket_types.len() {
+                return Err(Rejection::NamesDiffer);
+            }
+        }
+        self.check_documents(order, Some(hold), &named)?;
+        let displaced = contact.zip(check).map(|(contact, check)| {
+            self.check_buyer((partner, request.channel), (order, Some(hold)), Inbox::from(&contact.tags), check, false)
+        });
+        let displaced = displaced.transpose()?;
+        // This is the last step that can refuse, and the first that changes anything.
+        self.stage_exchange(exchange, contact, holders)?;
+
+        for unpaid in displaced.into_iter().flatten() {
+            self.displace(partner, unpaid, changes);
+        }
+        self.add_request(exchange, email_changes, &ended);
+        if due > 0 {
+            let money = Money { amount: due, ..exchange.price };
+            self.orders.await_payment(new, held.hold(), provider, money, Some(Box::new(deal)), self.now_ms);
+            self.flag_excess_attempts(order, partner, held.hold().buyer);
+        } else {
+            self.send_exchange_request(order);
+        }
+        no_seats()
+    }
+}

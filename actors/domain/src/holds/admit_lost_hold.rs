@@ -1,0 +1,30 @@
+//! `AdmitLostHold`: exempts one request from the rule on who may sell, and from the end of online sales while the
+//! counter still sells. It precedes the hold of a reinstated order, which may have been sold before either applied.
+
+use std::sync::Arc;
+
+use onsale_core::ids::IdempotencyKey;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::event::on_sale::SaleAction;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn admit_lost_hold(&mut self, hold_key: u128) -> SeatsResult {
+        if self.extensions.sellers.is_some() || self.counter_only_ms().is_some() {
+            self.changing = true;
+            // The default admits every partner.
+            Arc::make_mut(self.extensions.sellers.get_or_insert_default()).lost_hold_key = Some(hold_key);
+        }
+        no_seats()
+    }
+
+    /// Returns what the sales guard takes the `PlaceHold` with this key for.
+    #[inline]
+    pub(crate) fn hold_action(&self, key: IdempotencyKey) -> SaleAction {
+        match &self.extensions.sellers {
+            Some(sellers) if sellers.lost_hold_key == Some(key.0) => SaleAction::Counter,
+            _ => SaleAction::Purchase,
+        }
+    }
+}

@@ -1,0 +1,91 @@
+//! `DescribeCheckout`: stores the buyer's contact and the ticket holders before an order's payment starts. These
+//! details are attached to the order when it is placed. If it never is, `DropCheckouts` removes them.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. A ticket's *place* is its index in its
+//! order. `group` is the buying group that the order will join, or 0 for none.
+
+use std::sync::Arc;
+
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, VaultEntry};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn describe_checkout(
+        &mut self,
+        partner: PartnerId,
+        order: OrderId,
+        hold: Option<HoldId>,
+        contact: Option<&Arc<Envelope>>,
+        holders: &[(u16, Arc<Envelope>)],
+        group: u64,
+    ) -> SeatsResult {
+        let contact = contact.map(|contact| (None, contact));
+        let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
+        // The contact comes last, so that the holders are already set when it triggers the confirmation.
+        let people = named.chain(contact);
+        // Answers travel with the holders, under their position instead of a place.
+        let (answers, holders): (Vec<_>, Vec<_>) = holders.iter().cloned().partition(|it| it.1.has_answers());
+        let holders = holders.as_slice();
+        check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
+        check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
+        self.vault.check_all(people.clone().map(|(_, it)| it))?;
+        for (_, holder) in holders {
+            self.check_holder(holder)?;
+        }
+        if let Some(hold) = hold {
+            let held = self.seating.check_hold(hold, partner)?;
+            self.orders.check_no_open_payment(hold)?;
+            let tickets = self.seating.tickets_in(&held.hold().seats);
+            if holders.iter().any(|it| u32::from(it.0) >= tickets) || answers.iter().any(|it| u32::from(it.0) > tickets)
+            {
+                return Err(Rejection::UnknownTicket);
+            }
+            self.check_registered(held.hold(), holders)?;
+        }
+        let _unused_id = self.orders.check_new(order)?;
+        self.check_documents(order, hold, holders)?;
+
+        self.changing = true;
+        // Replace any details that this partner stored for the order earlier.
+        self.take_checkout(order, |_, entry| entry.partner == partner);
+        for (place, envelope) in people {
+            let origin = Origin::Checkout { order, hold, place, group };
+            let by_staff = false;
+            self.store_envelope((partner, by_staff), origin, envelope, None, Vec::new());
+        }
+        no_seats()
+    }
+
+    /// Returns the buying group that was stored for a new order.
+    pub(crate) fn checkout_group(&self, order: OrderId) -> Option<(PartnerId, String)> {
+        if !self.vault.has_checkouts() {
+            return None;
+        }
+        self.vault.checkouts(order..=order).find_map(|(_, _, entry)| match entry.origin {
+            Origin::Checkout { hold, group, .. } if group > 0 && hold == self.orders.get(order).map(|it| it.hold) => {
+                Some((entry.partner, group.to_string()))
+            }
+            _ => None,
+        })
+    }
+
+    /// Removes the selected entries of an unpaid order from the vault, and returns them.
+    pub(crate) fn take_checkout(
+        &mut self,
+        order: OrderId,
+        predicate: impl Fn(&Sale, &VaultEntry) -> bool,
+    ) -> Vec<VaultEntry> {
+        if !self.vault.has_checkouts() {
+            return Vec::new();
+        }
+        let entries = self.vault.checkouts(order..=order);
+        let selected = entries.filter(|(_, _, entry)| predicate(self, entry));
+        let numbers: Vec<u32> = selected.map(|(_, number, _)| number).collect();
+        let remove = |number| self.vault.remove(number);
+        numbers.into_iter().filter_map(remove).collect()
+    }
+}

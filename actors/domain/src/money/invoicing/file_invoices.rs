@@ -1,0 +1,33 @@
+//! `FileInvoices`: numbers documents, and stores them in their organiser.
+
+use std::sync::Arc;
+
+use onsale_core::ids::PartnerId;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::money::invoicing::archive::Filing;
+use crate::orders::vault::Origin;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn file_invoices(&mut self, filing: &Filing) -> SeatsResult {
+        let records = filing.orders.iter().flat_map(|(_, records)| records);
+        self.vault.check_all(records.filter_map(|it| it.customer.as_ref()))?;
+
+        for (count, records) in &filing.orders {
+            let invoices = &self.organiser_mut()?.invoices;
+            if records.first().map(|it| invoices.count_of_order(&it.document)) != Some(*count as usize) {
+                continue;
+            }
+            for record in records {
+                let origin = Origin::Order { order: record.document.order };
+                let customer = record.customer.as_ref();
+                let customer =
+                    customer.map(|it| self.store_envelope((PartnerId(0), true), origin, it, None, Vec::new()));
+                let invoices = Arc::make_mut(&mut self.organiser_mut()?.invoices);
+                invoices.insert(filing, Arc::clone(&record.document), customer);
+            }
+        }
+        no_seats()
+    }
+}

@@ -1,0 +1,32 @@
+//! `PayOut`: a clerk hands a buyer the whole refund that is owed. A second attempt finds nothing owed, and is rejected.
+//!
+//! The *till* records the money that clerks take or pay out, and a *tender* names the clerk and the payment method.
+
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::money::Creditor;
+use crate::orders::till::{Purpose, Tender};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> SeatsResult {
+        self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
+        // Pay nothing out while an exchange from another event may still be refused.
+        self.check_credited(order)?;
+        let owed = self.debt(Creditor::Buyer { order });
+        if amount != owed || owed == 0 {
+            return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });
+        }
+
+        self.changing = true;
+        // Any till may take a refund over from its partner, whose feed must then say so.
+        if self.payable_at_till(order, tender.seller) == 0 {
+            self.orders.note_change(order);
+        }
+        self.set_unpaid(order, 0);
+        self.add_till_entry(tender, Purpose::Payout, order, amount.saturating_neg());
+        no_seats()
+    }
+}

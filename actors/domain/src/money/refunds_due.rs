@@ -1,0 +1,59 @@
+//! Tells borrowers whether the refunds that they asked for have been paid, which only the payment's event sees.
+//!
+//! Where it is unknown whom an unpaid refund is for, all that a share has given back counts as due, up to what its source
+//! still owes.
+
+use onsale_core::ids::OrderId;
+use onsale_core::price::sum;
+
+use crate::command::Message;
+use crate::orders::purchase::{Loan, ShareId};
+use crate::sale::Sale;
+use crate::sale::after_sale::FundSource;
+
+impl Sale {
+    /// Returns what another event has yet to pay out for an order's refunds.
+    pub fn refund_due_elsewhere(&self, order: OrderId) -> i64 {
+        let returned = self.after_sale_record(order).map_or(0, |it| it.returned);
+        if returned == 0 || self.purchase_id(order).is_none() {
+            return 0;
+        }
+        let (first, shares) = (self.first_order(order), self.extensions.purchases.shares.values());
+        sum(shares.filter(|it| it.order == first).map(|it| it.refund_due)).min(returned)
+    }
+
+    /// Counts the shares with a refund that another event has yet to pay out.
+    pub fn refunds_due_elsewhere(&self) -> u32 {
+        let shares = self.extensions.purchases.shares.values();
+        shares.filter(|it| it.refund_due > 0).count() as u32
+    }
+
+    pub(crate) fn announce_refunds_due(&mut self, source: FundSource) {
+        if !self.extensions.purchases.orders.is_empty() {
+            for (_, loan) in self.loans_from(source) {
+                self.send_refund_due(loan);
+            }
+        }
+    }
+
+    pub(crate) fn send_refund_due(&mut self, loan: Loan) {
+        let owed = match loan.source {
+            FundSource::Payment { order } => {
+                self.payment(order).map(|it| sum(it.charges.iter().map(|it| loan.owed_by(it))))
+            }
+            source => self.borrowed(source).map(|it| it.refund_due),
+        };
+        if let Some(owed) = owed.filter(|_| loan.left < loan.amount) {
+            let (id, due) = (loan.id, owed.min(loan.amount.saturating_sub(loan.left)));
+            self.send(loan.borrower.0, Message::ShareRefundDue { id, due });
+        }
+    }
+
+    pub(crate) fn receive_refund_due(&mut self, id: ShareId, due: i64) {
+        if let Some(share) = self.purchases_mut().shares.get_mut(&id)
+            && core::mem::replace(&mut share.refund_due, due) != due
+        {
+            self.announce_refunds_due(FundSource::Share { id });
+        }
+    }
+}

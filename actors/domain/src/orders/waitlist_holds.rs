@@ -1,0 +1,20 @@
+//! Recognises the holds that the waiting list has reserved for a buyer's turn.
+
+use onsale_core::hold::Hold;
+
+use crate::sale::Sale;
+
+impl Sale {
+    /// Returns whether a hold is a reservation of the list that has not been extended.
+    pub(crate) fn is_waitlist_hold(&self, hold: &Hold) -> bool {
+        let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
+        let mut parties = self.extensions.waitlist.reserved.iter();
+        parties.any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
+    }
+
+    /// Returns when a hold's reservation ends, if it is one of the list.
+    pub(crate) fn end_of_turn_ms(&self, hold: &Hold) -> Option<u64> {
+        let party = self.extensions.waitlist.reserved.iter().find(|party| party.hold == hold.id)?;
+        Some(hold.placed_at_ms.saturating_add(party.reserve_ms))
+    }
+}

@@ -1,0 +1,130 @@
+//! Accounts for a season ticket that is paid through a provider.
+//!
+//! There is a single payment, held by the first event. That event credits all of it to `Account::Clearing`, and each
+//! event debits its own share from that account when it sells its part. Returned tickets lower their event's share. That
+//! event reports what is left, and the first event makes the refund.
+//!
+//! If the whole payment is lost, through a dispute or a test-mode reset, the first event cancels the season ticket
+//! without a vote.
+
+use onsale_core::change::Change;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::{Charge, Payee, Payment};
+use onsale_core::outcome::SeatRuns;
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+use onsale_core::seating::CheckedHold;
+
+use crate::money::ledger::{Account, Cause};
+use crate::orders::season_part::{Season, SeasonStatus, Share, Stage, Terms};
+use crate::sale::Sale;
+use crate::sale::after_sale::{Fund, FundSource};
+
+impl Sale {
+    /// Rechecks the first event's hold once the payment has arrived. Returns the hold and the new season record.
+    pub(crate) fn check_paid_season(
+        &self,
+        payment: &Payment,
+        parts: &[(SaleId, i64)],
+        reference: &PaymentReference,
+    ) -> Option<(CheckedHold, Season)> {
+        let (&(first, price), others) = parts.split_first()?;
+        let (hold, partner) = (payment.hold, payment.partner);
+        let held = self.check_pinnable(payment.order, hold, partner).ok()?;
+        let season = Season {
+            others: others.iter().map(|(event, _)| *event).collect(),
+            share: Some(Share::new(first, price)),
+            kept: parts.to_vec(),
+            ..Season::unsold(Terms { first, partner, hold, payment: reference.clone() })
+        };
+        Some((held, season))
+    }
+
+    /// Posts the sale of this event's part.
+    pub(super) fn post_share(&mut self, order: OrderId, share: Share) {
+        let fund = Fund { source: FundSource::Share { id: order }, amount: share.left };
+        self.change_after_sale_record(order, |record| {
+            record.funds = Vec::from_iter((fund.amount > 0).then_some(fund));
+            record.at_partner.clear();
+        });
+        self.draft(Account::Clearing, fund.amount);
+        self.draft_earnings(order);
+        self.post(Cause::Sale, order);
+    }
+
+    /// Refunds, in the first event, all of an event's share but what is `left`.
+    pub(crate) fn refund_share(&mut self, order: OrderId, event: SaleId, left: i64) {
+        let sold = self.season(order);
+        if let Some(mut season) = sold.filter(|it| it.standing == SeasonStatus::Sold).cloned() {
+            let amount = season.lower_share(event, left);
+            // Refunds wait during a dispute. Track the other events' part, which a lost dispute has to account for.
+            if season.is_disputed() && event != season.terms.first {
+                let on_hold = &mut season.dispute.on_hold_for_others;
+                *on_hold = on_hold.saturating_add(amount);
+            }
+            self.repay_season(order, &season, amount);
+            self.put_season(order, season);
+        }
+    }
+
+    /// Schedules a refund in the first event. `amount` must already have been deducted from the shares in `season`,
+    /// which must not have been stored yet.
+    pub(crate) fn repay_season(&mut self, order: OrderId, season: &Season, amount: i64) {
+        if amount == 0 {
+            return;
+        }
+        self.changing = true;
+        let before = self.season(order).into_iter().flat_map(|it| &it.kept);
+        let lowered = before.zip(&season.kept);
+        let payees = lowered.map(|(&(event, old), &(_, new))| (Payee::SeasonPart { event }, old.saturating_sub(new)));
+        let payees = Vec::from_iter(payees);
+        self.note_payees(FundSource::Payment { order }, &payees);
+        let is_over = season.kept.iter().all(|(_, share)| *share == 0);
+        let now_ms = self.now_ms;
+        self.update_payment_and_draft(order, |orders| {
+            if let Ok(payments) = orders.payments_mut() {
+                payments.schedule_refund(order, amount, is_over, now_ms);
+            }
+        });
+        self.draft(Account::Clearing, amount);
+        self.post(Cause::Return, order);
+    }
+
+    /// Clears all shares after a lost dispute, and returns their total. The caller must post the ledger draft.
+    pub(crate) fn write_off_season_shares(&mut self, order: OrderId) -> i64 {
+        let Some(mut season) = self.season(order).cloned() else {
+            return 0;
+        };
+        let amount = season.take_shares();
+        self.draft(Account::Clearing, amount);
+        self.put_season(order, season);
+        amount
+    }
+
+    /// Returns whether a season ticket that this sale coordinates lost its payment to a dispute or an external refund.
+    pub(crate) fn is_charged_back(&self, order: OrderId, season: &Season) -> bool {
+        let paying = self.payment(order).and_then(Payment::paying_charge);
+        !season.kept.is_empty() && (season.is_refunded() || paying.is_some_and(Charge::is_lost))
+    }
+
+    /// Cancels a charged-back season ticket, unless a round is in progress. Returns the seats released in this event.
+    pub(crate) fn revoke_if_charged_back(
+        &mut self,
+        order: OrderId,
+        changes: &mut Vec<Change>,
+    ) -> Result<SeatRuns, Rejection> {
+        let is_due = |season: &&Season| {
+            season.standing == SeasonStatus::Sold && season.is_revocable() && self.is_charged_back(order, season)
+        };
+        let Some(season) = self.season(order).filter(is_due).cloned() else {
+            return Ok(SeatRuns::default());
+        };
+        // Start a cancellation round and commit it at once (`true`). The money is gone, so no event may refuse.
+        let round = season.round.saturating_add(1);
+        let mut season = season.pinned_for(round, self.now_ms);
+        let seats = self.settle_part((order, &mut season), true, changes)?;
+        season.stage = Stage::Decided;
+        self.put_season(order, season);
+        Ok(seats)
+    }
+}

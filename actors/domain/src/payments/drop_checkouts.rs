@@ -1,0 +1,50 @@
+//! `DropCheckouts`: removes the contacts and holders of orders that can no longer be paid.
+//!
+//! Abandoned checkouts are common during a sale, so this does not make the nodes purge the data from their old logs and
+//! snapshots. The next erasure does.
+
+use onsale_core::ids::OrderId;
+use onsale_core::orders::Payment;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::orders::vault::ENVELOPES_PER_COMMAND_MAX;
+use crate::sale::Sale;
+
+/// The time to deliver the last message about a slow payment.
+pub(crate) const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
+
+impl Sale {
+    pub(crate) fn drop_checkouts(&mut self, orders: &[OrderId]) -> SeatsResult {
+        check_len(orders.len(), ENVELOPES_PER_COMMAND_MAX)?;
+
+        self.changing = true;
+        for order in orders {
+            self.drop_if_abandoned(*order);
+        }
+        no_seats()
+    }
+
+    pub(crate) fn drop_if_abandoned(&mut self, order: OrderId) {
+        self.take_checkout(order, |sale, entry| sale.is_abandoned(entry, sale.now_ms));
+        // No provider closes a bank transfer, so its expired hold is forgotten here.
+        let is_over =
+            |it: &Payment| it.transfer().is_some() && it.lapsed.is_some() && !it.awaits_statement(self.now_ms);
+        if self.payment(order).is_some_and(is_over) {
+            self.change_payment(order, |it| it.lapsed = None);
+        }
+        if self.late_part(order, self.now_ms).is_none() {
+            self.on_checkout_forgotten(order);
+        }
+    }
+
+    /// Examines a bounded number of checkouts from `from` on. Returns the orders for `DropCheckouts`, and where to continue.
+    pub fn abandoned_checkouts(&self, from: OrderId, now_ms: u64) -> (Vec<OrderId>, Option<OrderId>) {
+        let mut entries = self.vault.checkouts(from..=OrderId(u128::MAX));
+        let page = entries.by_ref().take(ENVELOPES_PER_COMMAND_MAX);
+        let abandoned = page.filter(|(_, _, entry)| self.is_abandoned(entry, now_ms));
+        let mut orders: Vec<OrderId> = abandoned.map(|(order, ..)| order).collect();
+        orders.dedup();
+        let next_page = entries.map(|(order, ..)| order).find(|order| *order > from);
+        (orders, next_page)
+    }
+}

@@ -1,0 +1,49 @@
+//! `ReserveGiftCard`: reserves a card's money for a hold. `MakeDeal`, `SellAtCounter` or `PayBasket` then spends it.
+//!
+//! It does nothing if that command would be a retry or be refused, so the caller gets that command's own answer.
+
+use onsale_core::ids::{HoldId, PartnerId, SaleId};
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::money::gift_cards::{EntryId, NO_ORDER};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn reserve_gift_card(
+        &mut self,
+        (partner, hold): (PartnerId, HoldId),
+        organiser: SaleId,
+        id @ (order, card): EntryId,
+        amount_max: i64,
+    ) -> SeatsResult {
+        let can_pay = self.check_counter_hold(hold, partner).is_ok()
+            && self.check_unpinned_checkout(hold, order, partner).is_ok()
+            && self.orders.check_no_open_payment(hold).is_ok()
+            && self.orders.check_new(order).is_ok();
+        if !can_pay {
+            return no_seats();
+        }
+        // The event's own voucher with this code comes first.
+        if self.spendable(card) > 0 {
+            self.release_gift_card(hold, None);
+            return no_seats();
+        }
+        self.check_not_gift_cards()?;
+        self.check_gift_organiser(organiser)?;
+        let amount = self.gift_card_credit(hold, amount_max);
+        if amount <= 0 || order == NO_ORDER {
+            return Err(Rejection::UnknownVoucher);
+        }
+
+        self.join_gift_cards(organiser, None);
+        self.request_gift_reservation(id, Some(hold), amount)?;
+        no_seats()
+    }
+
+    /// Works like `gift_card_credit` for a hold that the partner can check out.
+    pub fn quote_gift_card(&self, hold: HoldId, partner: PartnerId, available: i64) -> Result<i64, Rejection> {
+        self.check_checkout(self.seating.check_hold(hold, partner)?.hold())?;
+        Ok(self.gift_card_credit(hold, available))
+    }
+}

@@ -1,0 +1,46 @@
+//! Says how much a voucher can pay. The part that an awaited bank transfer or debit counts on is reserved for it.
+
+use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{Deal, Payment, Payments};
+use onsale_core::price::sum;
+
+use crate::sale::Sale;
+
+impl Sale {
+    /// Returns the most that a voucher can pay for a new order, or 0 if it is unknown.
+    pub fn spendable(&self, voucher: u128) -> i64 {
+        self.balance_beside(voucher, self.reserved_of_voucher(voucher))
+    }
+
+    /// Works like `spendable`, but an awaited order gets exactly the part that is reserved for it.
+    pub(crate) fn spendable_for(&self, voucher: u128, order: OrderId) -> i64 {
+        match self.payment(order).and_then(|it| self.reserved_by(it, voucher)) {
+            Some(reserved) => self.balance_beside(voucher, 0).min(reserved),
+            None => self.spendable(voucher),
+        }
+    }
+
+    /// Returns the part of a voucher that awaited orders count on.
+    pub fn reserved_of_voucher(&self, voucher: u128) -> i64 {
+        let awaited = self.orders.payments().into_iter().flat_map(Payments::in_transit);
+        sum(awaited.filter_map(|it| self.reserved_by(it, voucher)))
+    }
+
+    fn reserved_by(&self, payment: &Payment, voucher: u128) -> Option<i64> {
+        let is_reserved = matches!(payment.deal.as_deref(), Some(Deal::Voucher { key }) if *key == voucher)
+            && payment.is_processing()
+            && self.has(Feature::ReservedVouchers)
+            && self.reserved_gift_card(payment.hold, payment.order).is_none();
+        let price = is_reserved.then(|| self.orders.owed_for(payment.hold))??;
+        Some(price.amount.saturating_sub(payment.money.amount))
+    }
+
+    fn balance_beside(&self, voucher: u128, reserved: i64) -> i64 {
+        let found = self.voucher(voucher).filter(|_| !self.is_voucher_frozen(voucher)).zip(self.price_list());
+        found.map_or(0, |(balance, (_, prices))| {
+            let left = if reserved > 0 { balance.saturating_sub(reserved).max(0) } else { balance };
+            prices.list.round_down_to_step(left)
+        })
+    }
+}

@@ -1,0 +1,16 @@
+//! `ListMembershipPlan`: adds an event to its organiser's membership plans.
+
+use onsale_core::ids::SaleId;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::promotions::memberships::EVENTS_MAX;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn list_membership_plan(&mut self, event: SaleId) -> SeatsResult {
+        let plans = self.organiser().into_iter().flat_map(|it| &it.membership_plans);
+        check_len(plans.filter(|it| **it != event).count(), EVENTS_MAX)?;
+        self.organiser_mut()?.membership_plans.insert(event);
+        no_seats()
+    }
+}

@@ -1,0 +1,20 @@
+//! `ListOfferEvents`: replaces the list of events, unless the caller's directory is out of date.
+
+use std::sync::Arc;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::promotions::shared_codes::offers::{Cause, Events};
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn list_offer_events(&mut self, map_version: u64, events: &Events) -> SeatsResult {
+        self.check_protocol_capacity()?;
+        let offers = &mut self.organiser_mut()?.offers;
+        if offers.map_version <= map_version {
+            let cause = if offers.events.is_some() { Cause::NewTerms } else { Cause::LostData };
+            (offers.map_version, offers.events) = (map_version, Some(Arc::new(events.clone())));
+            self.change_offers(|offer, _, outbox| offer.cover(events, cause, outbox));
+        }
+        no_seats()
+    }
+}

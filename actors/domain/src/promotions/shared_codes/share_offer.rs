@@ -1,0 +1,42 @@
+//! `ShareOffer`: creates an offer, or changes its scope and limits. What has been used stays counted.
+
+use onsale_core::price::{AMOUNT_MAX, ID_MAX};
+use onsale_core::promo_codes::shared::Terms;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::promotions::shared_codes::VersionedTerms;
+use crate::promotions::shared_codes::offers::Offer;
+use crate::protocol::Serial;
+use crate::sale::Sale;
+
+const OFFERS_MAX: usize = 1_000;
+
+impl Sale {
+    pub(crate) fn share_offer(&mut self, id: Option<Serial>, terms: &Terms) -> SeatsResult {
+        let offers = self.offers()?;
+        let old = id.map(|id| self.shared_offer(id)).transpose()?.map(|it| &it.current);
+        let mut others = offers.all.iter().filter(|(other, _)| Some(**other) != id);
+        if others.any(|(_, other)| other.current.terms.overlaps(terms))
+            || old.is_some_and(|old| old.terms.target != terms.target)
+            || terms.target.id.len().max(terms.currency.0.len()) > ID_MAX
+            || terms.budget.is_some_and(|budget| !(0..=AMOUNT_MAX).contains(&budget))
+        {
+            return Err(Rejection::RulesInvalid);
+        }
+        if old.is_none() && offers.all.len() >= OFFERS_MAX {
+            return Err(Rejection::TooMuchToKeep { max: OFFERS_MAX as u32 });
+        }
+        self.check_protocol_capacity()?;
+        let current = VersionedTerms {
+            version: self.offer_version_after(old.map_or(0, |old| old.version)),
+            terms: terms.clone(),
+        };
+
+        let id = id.unwrap_or_else(|| self.next_serial());
+        let all = &mut self.organiser_mut()?.offers.all;
+        all.entry(id).or_insert_with(|| Offer::new(current.clone()));
+        self.change_offer(id, |offer, events, outbox| offer.set_terms(current, events, outbox));
+        no_seats()
+    }
+}

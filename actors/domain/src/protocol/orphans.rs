@@ -1,0 +1,42 @@
+//! Links to orders in other events, and the watches over those whose transaction was lost.
+
+use std::sync::Arc;
+
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::stored;
+
+use crate::protocol::{Plan, TransactionId};
+use crate::sale::Sale;
+
+/// An orphan, and how many exchanges lie between the watched order and its old order.
+pub type WatchId = (TransactionId, u32);
+
+/// An event's watch on one of its orders, for an orphan that descends from it.
+#[derive(Clone, Debug, PartialEq, Eq)]
+pub struct OrphanWatch {
+    pub plan: Arc<Plan>,
+    /// The transaction that would have brought the order back is reversed.
+    pub is_abandoned: bool,
+}
+
+stored!(OrphanWatch: plan is_abandoned);
+
+impl OrphanWatch {
+    pub(crate) fn step(&self, depth: u32) -> Option<[Link; 2]> {
+        self.plan.exchange()?.step(depth)
+    }
+}
+
+/// An order with its event.
+pub type Link = (SaleId, OrderId);
+
+impl Sale {
+    /// Notes that the orders of a reversed transaction will not come back.
+    pub(crate) fn abandon_watched_orders(&mut self, reversed: &Plan) {
+        let orders = reversed.orders();
+        for (&(_, depth), watch) in &mut self.protocol_mut().orphans {
+            let step = watch.step(depth);
+            watch.is_abandoned |= step.is_some_and(|[own, _]| orders.contains(&own));
+        }
+    }
+}

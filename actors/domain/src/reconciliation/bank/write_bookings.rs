@@ -1,0 +1,136 @@
+//! `WriteBookings`: adds or replaces bookings in an organiser's bank book, and has the events count their shares.
+
+use std::sync::Arc;
+
+use onsale_core::change::Change;
+use onsale_core::ids::{OrderId, SaleId};
+use onsale_core::orders::{ChargeName, Dispute, DisputeStage, Money, OutsideKind, OutsideRefund, Payment};
+use onsale_core::payment_reference::PaymentReference;
+use onsale_core::rejection::Rejection;
+
+use crate::command::Message;
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::payments::slow::transfer::Transfer;
+use crate::reconciliation::bank::{Booking, CHANGED, Share, Texts};
+use crate::sale::Sale;
+
+const BOOKINGS_MAX: usize = 1_000;
+
+impl Sale {
+    pub(crate) fn write_bookings(&mut self, version: u64, bookings: &[Arc<Booking>], texts: &Texts) -> SeatsResult {
+        let organiser = self.organiser();
+        let book = &organiser.ok_or(Rejection::PhaseForbids { phase: self.phase })?.bank;
+        check_len(bookings.len().max(texts.len()), BOOKINGS_MAX)?;
+        if book.version() != version {
+            let is_retry = bookings.iter().all(|it| book.get(it.number) == Some(it));
+            return if is_retry { no_seats() } else { Err(CHANGED) };
+        }
+        let mut count = book.count();
+        for booking in bookings {
+            if booking.number > count || !booking.is_valid() {
+                return Err(Rejection::AmountNotAllowed { most: 0 });
+            }
+            count = count.max(booking.number.saturating_add(1));
+        }
+        self.check_protocol_capacity()?;
+
+        let now_ms = self.now_ms;
+        // A debit may stop naming an order.
+        let mut debited = self.debited_orders(bookings.iter());
+        Arc::make_mut(&mut self.organiser_mut()?.bank).write(bookings, now_ms);
+        self.store_booking_texts(texts);
+        for booking in bookings {
+            self.send_booking(booking);
+        }
+        // These follow the shares, so the tickets of an accepted reversal never admit in between.
+        debited.extend(self.debited_orders(bookings.iter()));
+        for order in debited {
+            self.send_open_debits(order);
+        }
+        no_seats()
+    }
+
+    pub(crate) fn receive_bank_share(
+        &mut self,
+        (from, id): (SaleId, u128),
+        currency: [u8; 3],
+        share: Share,
+        booked_on: Option<u32>,
+        changes: &mut Vec<Change>,
+    ) {
+        let money = Money { currency, amount: share.amount };
+        if self.count_share(share.order.1, (&share.name, money), booked_on, changes).is_none() {
+            self.send(from, Message::BankShareRefused { id, share });
+        }
+    }
+
+    fn count_share(
+        &mut self,
+        order: OrderId,
+        (name, money): (&str, Money),
+        booked_on: Option<u32>,
+        changes: &mut Vec<Change>,
+    ) -> Option<()> {
+        let payment = self.payment(order)?.clone();
+        let transfer = Transfer::of(&payment)?;
+        let reference = PaymentReference::new(name.as_bytes()).filter(|_| (1..=64).contains(&name.len()))?;
+        if transfer.has(name) {
+            return Some(());
+        }
+        if money.amount > 0 {
+            let charge = ChargeName { provider: payment.provider, reference };
+            return self.record_booking(&payment, (&charge, money), booked_on, changes).ok().map(drop);
+        }
+        let money = Money { amount: money.amount.saturating_neg(), ..money };
+        if money.amount > transfer.held_in(money.currency) {
+            return None;
+        }
+        let is_reversal = transfer.entries.iter().any(|(_, credit)| *credit == money);
+        self.count_debit(&payment, (name.to_owned(), money), is_reversal, changes).ok().map(drop)
+    }
+
+    /// Takes a debit first from the money that is owed back, and then from the money that pays for tickets. There, the
+    /// reversal of a credit is a lost dispute, which cancels them. Any other amount is a refund.
+    fn count_debit(
+        &mut self,
+        payment: &Payment,
+        (reference, money): (String, Money),
+        is_reversal: bool,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        let (order, mut left) = (payment.order, money.amount);
+        for is_owed in [true, false] {
+            for index in 0..payment.charges.len() {
+                let charge = self.charge_at(order, index);
+                let Some(charge) = charge.filter(|it| it.money.currency == money.currency && it.elsewhere.is_none())
+                else {
+                    continue;
+                };
+                let amount = left.min(if is_owed {
+                    charge.owed().saturating_add(charge.unmatched())
+                } else {
+                    charge.on_account()
+                });
+                if amount <= 0 {
+                    continue;
+                }
+                left = left.saturating_sub(amount);
+                let name = ChargeName { provider: payment.provider, reference: charge.reference.clone() };
+                if is_owed {
+                    self.record_manual_refund((order, &name), (amount, &reference), (false, true), changes)?;
+                    continue;
+                }
+                let kind = if is_reversal {
+                    let dispute = Dispute { stage: DisputeStage::Lost, amount, fee: 0 };
+                    self.record_dispute(order, &name, dispute, changes)?;
+                    OutsideKind::Reversal
+                } else {
+                    OutsideKind::Refund
+                };
+                let refund = OutsideRefund { reference: reference.clone(), amount, kind, has_failed: false };
+                self.record_outside_refund(order, &name, &refund, changes)?;
+            }
+        }
+        no_seats()
+    }
+}

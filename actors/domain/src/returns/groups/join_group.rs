@@ -1,0 +1,63 @@
+//! `JoinGroup`: adds a paid group-buying order to one of its partner's groups, creating the group if needed. All
+//! members' tickets become valid when the group has enough buyers.
+//!
+//! Group names are compared *folded*, ignoring case and punctuation.
+
+use onsale_core::check_in::normalize_name;
+use onsale_core::ids::{BuyerId, OrderId, PartnerId};
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::orders::{Group, GroupStage};
+use crate::returns::groups::group_key;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn join_group(&mut self, partner: PartnerId, order: OrderId, name: &String) -> SeatsResult {
+        check_texts([name])?;
+        let number = self.orders.check_paid(order, partner)?.index();
+        let state = self.group_membership(order).ok_or(Rejection::NotForGroups)?;
+        let buyer = |order: &OrderId| self.order(*order).map(|order| order.buyer);
+        // Members must be distinct buyers, so an anonymous one (ID 0) cannot join.
+        if normalize_name(name).is_empty() || buyer(&order) == Some(BuyerId(0)) {
+            return Err(Rejection::NotForGroups);
+        }
+        if normalize_name(&state.group) == normalize_name(name) {
+            return no_seats();
+        }
+        if !state.group.is_empty() {
+            return Err(Rejection::InGroupAlready);
+        }
+        let terms = self.after_sale.policy_at(number).groups.as_ref();
+        let empty = Group {
+            until_ms: state.until_ms,
+            buyers: terms.ok_or(Rejection::NotForGroups)?.buyers,
+            ..Group::default()
+        };
+        let key = group_key(partner, name);
+        let mut group = self.after_sale.groups.get(key).cloned().unwrap_or(empty);
+        if group.stage != GroupStage::Waiting || group.until_ms.min(state.until_ms) <= self.now_ms {
+            return Err(Rejection::GroupClosed);
+        }
+        // Cancelled orders no longer count as members.
+        group.orders.retain(|other| self.is_paid(*other));
+        if group.orders.iter().any(|it| buyer(it) == buyer(&order)) {
+            return Err(Rejection::InGroupAlready);
+        }
+
+        self.changing = true;
+        group.orders.push(order);
+        self.change_after_sale_record(order, |record| {
+            (record.group_membership.iter_mut()).for_each(|it| it.group.clone_from(name));
+        });
+        if group.orders.len() >= group.buyers.into() {
+            group.stage = GroupStage::Complete;
+            for member in &group.orders {
+                self.end_group_wait(*member, GroupStage::Complete);
+                self.mark_order_changed(*member);
+            }
+        }
+        self.after_sale.groups.update(key, |it| *it = group);
+        no_seats()
+    }
+}

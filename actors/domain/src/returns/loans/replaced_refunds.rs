@@ -1,0 +1,128 @@
+//! Takes the refunds that a chargeback replaces off the refunded totals of the orders that they were for.
+//!
+//! Only the payment's event knows which refunds were still unpaid. A borrower cannot tell, because its refund may have
+//! crossed the message about the dispute. Each lender states which of a share's refunds are replaced, and the borrower
+//! adds those that the lender had not heard of.
+
+use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
+use onsale_core::orders::{ChargeDisposition, Dispute, Payee, Repayment, Span};
+use onsale_core::price::sum;
+
+use crate::orders::purchase::{Share, ShareId};
+use crate::sale::Sale;
+use crate::sale::after_sale::FundSource;
+
+impl Sale {
+    /// Records whom the money is for that is about to go back to a source.
+    pub(crate) fn note_payees(&mut self, source: FundSource, payees: &[(Payee, i64)]) {
+        if !self.has(Feature::RefundPayees) {
+            return;
+        }
+        let (own, share) = match (source, self.borrowed(source)) {
+            (FundSource::Share { id }, Some(share)) => {
+                (share.order, Some((id, share.amount.saturating_sub(share.left))))
+            }
+            (FundSource::Payment { order }, _) => (order, None),
+            _ => return,
+        };
+        let is_other = |&(payee, amount): &(Payee, i64)| amount > 0 && payee != Payee::Order { order: own };
+        let payees = Vec::from_iter(payees.iter().copied().filter(is_other));
+        if payees.is_empty() || self.has_lost_dispute(source) {
+            return;
+        }
+        let Some((id, mut from)) = share else {
+            return self.change_payment(own, |payment| {
+                if let Some(charge) = payment.charges.iter_mut().find(|it| it.disposition == ChargeDisposition::Pays) {
+                    charge.note_payees(&payees);
+                }
+            });
+        };
+        for (payee, amount) in payees {
+            self.purchase_mut(own).repayments.push((id, Repayment { span: Span { from, amount }, payee }));
+            from = from.saturating_add(amount);
+        }
+    }
+
+    /// Replaces the unpaid refunds of a charge whose dispute is about to be lost. `claimed_here` is what it pays for this
+    /// event's orders. Returns the amount that has a payee, or `None` if the record of payees is incomplete.
+    pub(crate) fn replace_charge_refunds(
+        &mut self,
+        (order, index): (OrderId, usize),
+        dispute: Dispute,
+        claimed_here: i64,
+    ) -> Option<i64> {
+        let (source, charge) = (FundSource::Payment { order }, self.payment(order)?.charges.get(index)?);
+        let season_refunds = self.season_refunds(order);
+        if !self.knows_payees(source, charge.repayments(), sum(season_refunds.iter().map(|it| it.1))) {
+            return None;
+        }
+        let mut claimed = claimed_here;
+        if charge.disposition == ChargeDisposition::Pays {
+            let shares = self.season(order).into_iter().flat_map(|it| &it.kept).map(|(_, share)| *share);
+            claimed = sum(shares.chain([claimed, self.lent(source), self.parked(order).unwrap_or(0)]));
+        }
+        let replaced = Repayment::within(charge.repayments(), &charge.spans_replaced_by(dispute, claimed));
+        self.replace_season_refunds(order, season_refunds, &replaced);
+        self.replace_refunds(source, &replaced);
+        Some(Repayment::total(&replaced, |_| true))
+    }
+
+    /// Replaces the unpaid refunds of a lost share: the lender's `spans`, and all beyond what it knew. `refunded` is the
+    /// rest of what it knew.
+    pub(crate) fn replace_share_refunds(&mut self, (id, share): (ShareId, Share), refunded: i64, spans: &[Span]) {
+        let (source, repaid) = (FundSource::Share { id }, share.amount.saturating_sub(share.left));
+        let recorded = self.purchase(share.order).into_iter().flat_map(|it| &it.repayments);
+        let recorded = Vec::from_iter(recorded.filter(|it| it.0 == id).map(|it| it.1));
+        let holders = self.share_holders(source);
+        if !self.knows_payees(source, &recorded, 0) {
+            return self.guess_share_refunds(source, &holders, repaid.saturating_sub(refunded));
+        }
+        let unheard = Span { from: refunded.saturating_add(Span::total(spans)), amount: repaid };
+        // After a loss of data, the lender may know more refunds than this event does.
+        let spans =
+            Vec::from_iter(spans.iter().chain([&unheard]).map(|it| Span::between(it.from, it.until().min(repaid))));
+        let replaced = Repayment::within(&recorded, &spans);
+        self.replace_refunds(source, &replaced);
+        let mut rest = Span::total(&spans).saturating_sub(Repayment::total(&replaced, |_| true));
+        for order in holders {
+            rest = rest.saturating_sub(self.lower_refunded_total(order, rest));
+        }
+    }
+
+    /// Returns whether all that other events have given back to a source is recorded.
+    fn knows_payees(&self, source: FundSource, recorded: &[Repayment], by_seasons: i64) -> bool {
+        let loans = self.loans_from(source).into_iter().map(|(_, it)| it.amount.saturating_sub(it.left));
+        self.has(Feature::RefundPayees)
+            && Repayment::total(recorded, |it| !matches!(it, Payee::Order { .. })) >= sum(loans.chain([by_seasons]))
+    }
+
+    /// Updates this event's orders, and prepares the claims that tell the borrowers.
+    fn replace_refunds(&mut self, source: FundSource, replaced: &[Repayment]) {
+        for (order, mut loan) in self.loans_from(source) {
+            let spans = Repayment::of_loan(replaced, loan.id);
+            loan.claim.refunded = loan.amount.saturating_sub(loan.left).saturating_sub(Span::total(&spans));
+            self.put_loan(order, loan);
+            if !spans.is_empty() {
+                self.purchases_mut().replaced.insert(loan.id, spans);
+            }
+        }
+        for repayment in replaced {
+            if let Payee::Order { order } = repayment.payee {
+                self.lower_refunded_total(order, repayment.span.amount);
+            }
+        }
+    }
+
+    /// Takes up to `max` off an order's refunded total, and returns that amount.
+    pub(crate) fn lower_refunded_total(&mut self, order: OrderId, max: i64) -> i64 {
+        let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
+        let part = max.min(returned).max(0);
+        if part > 0 {
+            self.changing = true;
+            self.change_after_sale_record(order, |record| record.returned = returned.saturating_sub(part));
+            self.mark_order_changed(order);
+        }
+        part
+    }
+}

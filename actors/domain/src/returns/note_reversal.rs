@@ -1,0 +1,71 @@
+//! `NoteReversal`: attaches a staff note to a reversal, which is a return, refund or cancellation of an order's
+//! tickets.
+//!
+//! A note can name a person, so it is kept in the vault and is erased with any other personal data of its order.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault.
+
+use std::sync::Arc;
+
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::orders::vault::{Envelope, Origin};
+use crate::sale::Sale;
+
+impl Sale {
+    /// Sets a reversal's note, or removes it if `note` is `None`. Without an index, the note goes on the latest
+    /// reversal, unless that already has one.
+    pub(crate) fn note_reversal(
+        &mut self,
+        order: OrderId,
+        index: Option<u32>,
+        note: Option<&Arc<Envelope>>,
+    ) -> SeatsResult {
+        self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
+        let reversals = self.reversals(order);
+        let at = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
+        let found = reversals.get(at).filter(|it| index.is_some() || it.note.is_none());
+        found.ok_or(Rejection::UnknownPayment)?;
+        self.vault.check_all(note.into_iter())?;
+
+        self.put_reversal_note(order, at, note);
+        no_seats()
+    }
+
+    /// Runs `work`, and puts a note on the first reversal that it adds to an order.
+    pub(crate) fn with_reversal_note(
+        &mut self,
+        order: OrderId,
+        note: Option<&Arc<Envelope>>,
+        work: impl FnOnce(&mut Sale) -> SeatsResult,
+    ) -> SeatsResult {
+        self.vault.check_all(note.into_iter())?;
+        let index = self.reversals(order).len();
+        let seats = work(self)?;
+        self.put_reversal_note(order, index, note);
+        Ok(seats)
+    }
+
+    fn put_reversal_note(&mut self, order: OrderId, index: usize, note: Option<&Arc<Envelope>>) {
+        let partner = self.orders.get(order).map(|it| it.partner);
+        let Some((partner, old)) = partner.zip(self.reversals(order).get(index).map(|it| it.note)) else {
+            return;
+        };
+        self.changing = true;
+        if let Some(old) = old {
+            self.vault.remove(old);
+        }
+        let origin = Origin::Note { order };
+        let by_staff = true;
+        let owner = (partner, by_staff);
+        let number = note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new()));
+        self.change_after_sale_record(order, |record| {
+            let money = record.money.as_mut();
+            if let Some(reversal) = money.and_then(|it| it.reversals.get_mut(index)) {
+                reversal.note = number;
+            }
+        });
+    }
+}

@@ -1,0 +1,50 @@
+//! Tracks the *premium* of a resold ticket: the amount that its buyer paid above face value. The premium follows the
+//! ticket through exchanges, and leaves an order with the order's last ticket.
+//!
+//! A `Removal` is a planned return. `markdown` is how much less a resold ticket cost than in its first order.
+//! `round_down_to_step` rounds an amount down to the price list's step.
+
+use onsale_core::features::Feature;
+use onsale_core::ids::OrderId;
+
+use super::removal::Removal;
+use crate::sale::Sale;
+use crate::sale::after_sale::{Fund, Premium};
+
+impl Sale {
+    pub(crate) fn removed_premium(&self, removal: &Removal) -> i64 {
+        if self.has(Feature::ResalePremiums) && removal.remaining.is_empty() {
+            self.premium(removal.order.id)
+        } else {
+            0
+        }
+    }
+
+    /// Adds the premium to a refund.
+    pub(crate) fn with_premium(&self, removal: Removal) -> Removal {
+        Removal { premium: self.removed_premium(&removal), ..removal }
+    }
+
+    /// Returns the part of a premium that is within the ticket's original price, because the seller had paid less than that.
+    pub(crate) fn premium_within_price(&self, order: OrderId) -> i64 {
+        let Some((lineage, priced)) = self.lineage(order).zip(self.listed_price_of_order(order)) else {
+            return 0;
+        };
+        let paid = Fund::total(&self.funds(order)).saturating_add(self.goodwill(order));
+        let original = priced.price.total.saturating_add(lineage.markdown);
+        let shortfall = original.saturating_sub(paid);
+        self.round_down_to_step(order, self.premium(order).min(shortfall).max(0))
+    }
+
+    /// Takes the premium out of an order whose last tickets have just been exchanged. It counts as credit.
+    pub(crate) fn take_premium(&mut self, order: OrderId) -> Option<Premium> {
+        if self.is_paid(order) || self.premium(order) == 0 {
+            return None;
+        }
+        let mut money = self.recorded_money(order)?.clone();
+        let (premium, exchange) = (money.premium.take()?, money.reversals.last_mut()?);
+        exchange.credit = exchange.credit.saturating_add(premium.fund.amount);
+        self.put_money(order, money);
+        Some(premium)
+    }
+}

@@ -1,0 +1,237 @@
+//! Tracks an order's *lineage*: the orders that descend from one purchase through exchanges and resales. They keep the
+//! purchase's refund terms and share its discounts.
+//!
+//! After a return, the remaining tickets may no longer qualify for a discount, such as a group rate. This *unearned*
+//! discount is first removed from the returning order's remaining tickets. The rest is *withheld* from its refund, and
+//! is repaid when the other orders' tickets are returned too. A discount that tickets kept for another reason, such as
+//! a refund by staff, is never charged.
+
+use onsale_core::features::Feature;
+use onsale_core::ids::{ChannelId, OrderId};
+use onsale_core::price::{Price, PriceWithSections, UnearnedDiscounts, sum};
+use onsale_core::ticket::Ticket;
+
+use crate::orders::Lineage;
+use crate::returns::removal::Removal;
+use crate::sale::Sale;
+use crate::sale::after_sale::{EventStatus, Fund, ReversalReason};
+
+impl Sale {
+    pub(crate) fn change_lineage(&mut self, order: OrderId, change: impl FnOnce(&mut Lineage)) {
+        self.change_after_sale_record(order, |record| change(record.lineage.get_or_insert_default()));
+    }
+
+    /// If a ticket was moved to a later time slot, returns how long before its old slot that happened.
+    pub(crate) fn notice_ms(&self, ticket: &Ticket) -> Option<u64> {
+        let all = &self.lineage(ticket.order)?.notices_ms;
+        let at = all.binary_search_by_key(&ticket.number.place, |(place, _)| *place);
+        Some(all.get(at.ok()?)?.1)
+    }
+
+    /// Returns the order that first got the discounts that this one shares.
+    fn origin(&self, order: OrderId) -> Option<OrderId> {
+        // `Price::origin` is that order's number plus 1, or 0 if the discounts are not shared.
+        self.nth_order(self.orders.price_of(order)?.origin.checked_sub(1)?)
+    }
+
+    /// Returns the orders that share this order's discounts, including itself, or nothing if they are not shared.
+    fn related_orders(&self, order: OrderId) -> Vec<(OrderId, &Price)> {
+        let price = |order| Some(&**self.orders.price_of(order)?);
+        let Some(own) = price(order).filter(|price| price.origin > 0) else {
+            return Vec::new();
+        };
+        let first = self.first_order(order);
+        let lineage = self.lineage(first);
+        let later = lineage.into_iter().flat_map(|it| &it.relatives);
+        let all = [first].into_iter().chain(later.copied());
+        all.filter_map(|order| Some((order, price(order)?))).filter(|(_, price)| price.origin == own.origin).collect()
+    }
+
+    /// Collects the valid tickets of the related orders. `with_own` includes those of `order` itself.
+    pub(crate) fn shared_tickets(&self, order: OrderId, with_own: bool) -> PriceWithSections {
+        let mut all = PriceWithSections::default();
+        for (other, price) in self.related_orders(order) {
+            if self.is_paid(other) && (with_own || other != order) {
+                all.join(price, &self.sections_of(other));
+                // Count a ticket that was resold for less at its original price.
+                if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other)) {
+                    paid.price = paid.price.saturating_add(lineage.markdown);
+                }
+            }
+        }
+        all
+    }
+
+    /// Collects the purchase's tickets that would remain after the planned return `removal`.
+    pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
+        let mut all = self.shared_tickets(removal.order.id, false);
+        if let Some(rest) = &removal.remaining_price {
+            let sections = (removal.remaining.iter()).map(|it| self.bought_place(it).section);
+            all.join(rest, &Vec::from_iter(sections));
+        }
+        all
+    }
+
+    /// Returns the discounts that `tickets` have but no longer qualify for.
+    pub(crate) fn unearned_discounts(&self, order: OrderId, tickets: PriceWithSections) -> UnearnedDiscounts {
+        // Use the price list under which the order was sold. Without discounts, nothing can be unearned.
+        let priced = self.listed_price_of_order(order).filter(|_| !tickets.price.discounts.is_empty());
+        priced.map(|priced| priced.price_list.list.unearned(tickets, &self.add_ons())).unwrap_or_default()
+    }
+
+    pub(crate) fn withheld(&self, order: OrderId) -> i64 {
+        self.lineage(order).map_or(0, |lineage| lineage.withheld)
+    }
+
+    fn total_withheld(&self, order: OrderId) -> i64 {
+        let related = self.related_orders(order).into_iter();
+        sum(related.map(|(order, _)| self.withheld(order)))
+    }
+
+    /// Returns the unearned discount that earlier returns could not withhold.
+    pub(crate) fn uncovered_discount(&self, order: OrderId) -> i64 {
+        let lineage = self.origin(order).and_then(|origin| self.lineage(origin));
+        lineage.map_or(0, |lineage| lineage.uncovered)
+    }
+
+    /// Returns the purchase's current unearned discount.
+    pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
+        let mut all = self.shared_tickets(order, true);
+        // If the order shares no discounts (origin 0), `all` is still empty, and only its own tickets count.
+        let own = self.listed_price_of_order(order);
+        if let Some(own) = own.filter(|own| own.price.origin == 0) {
+            all.join(&own.price, &self.sections_of(order));
+        }
+        self.unearned_discounts(order, all).gross()
+    }
+
+    /// Returns the part of the unearned discount that a return is not charged, because it was already paid or waived.
+    pub(crate) fn covered_discount(&self, order: OrderId) -> i64 {
+        // If 30 are unearned and earlier returns failed to collect 10 of them, 20 are settled.
+        let settled = self.unearned_now(order).saturating_sub(self.uncovered_discount(order));
+        settled.max(self.total_withheld(order))
+    }
+
+    /// Prices the remaining tickets of an order with shared discounts. See `List::price_rest` for `remaining_sections`.
+    pub(crate) fn price_shared_remainder(
+        &self,
+        order: OrderId,
+        remaining_sections: &[Option<u16>],
+        channel: ChannelId,
+    ) -> Option<Price> {
+        let priced = self.listed_price_of_order(order)?;
+        let list = &priced.price_list.list;
+        let mut rest = list.price_subset(&priced.price, remaining_sections, channel);
+        // Judge the discounts over all related tickets, and take what is newly unearned from this order's tickets.
+        let mut all = self.shared_tickets(order, false);
+        let sections = Vec::from_iter(remaining_sections.iter().flatten().copied());
+        all.join(&rest, &sections);
+        let unearned = self.unearned_discounts(order, all);
+        let mut chargeable = unearned.minus(self.covered_discount(order));
+        chargeable.take_from(&mut rest, list, channel);
+        Some(rest)
+    }
+
+    /// Withholds from a refund the discount that other orders no longer earn.
+    pub(crate) fn withhold_unearned(&self, removal: &mut Removal) {
+        let order = removal.order.id;
+        if self.origin(order).is_some() {
+            let unearned = self.unearned_discounts(order, self.remaining_tickets(removal));
+            let lost = unearned.minus(self.covered_discount(order)).gross();
+            self.withhold(removal, lost, 0);
+        }
+    }
+
+    /// Withholds as much of a `lost` discount as possible. The rest and `deferred` are left to later returns as
+    /// *uncovered*. If 30 are lost and the refund is 20, all 20 are withheld and 10 are uncovered.
+    pub(crate) fn withhold(&self, removal: &mut Removal, lost: i64, deferred: i64) {
+        let order = removal.order.id;
+        if !self.is_second_hand(order) {
+            removal.withheld = self.round_down_to_step(order, lost.min(removal.ticket_refund));
+        }
+        removal.ticket_refund = removal.ticket_refund.saturating_sub(removal.withheld);
+        let shortfall = lost.saturating_sub(removal.withheld);
+        removal.uncovered = Some(shortfall.saturating_add(deferred));
+    }
+
+    /// Records the amounts that a return withholds and releases.
+    pub(crate) fn record_withheld(&mut self, removal: &Removal) {
+        let order = removal.order.id;
+        if removal.withheld > 0 {
+            self.change_lineage(order, |it| it.withheld = it.withheld.saturating_add(removal.withheld));
+        }
+        if let Some((origin, uncovered)) = self.origin(order).zip(removal.uncovered) {
+            self.change_lineage(origin, |it| it.uncovered = uncovered);
+        }
+        self.release(order, removal.released);
+    }
+
+    /// Records the part of the old tickets' price that an exchange or resale *retains*, that is, does not refund.
+    pub(crate) fn record_retained(&mut self, old: &Removal) {
+        let amount = old.retained().saturating_sub(old.withheld);
+        if self.has(Feature::Reversals) && amount > 0 {
+            self.change_lineage(old.order.id, |it| it.retained = it.retained.saturating_add(amount));
+        }
+    }
+
+    /// Returns, for each order, the retained money that becomes refundable after `removal`. For a cancelled event it
+    /// covers only `order`, because the cancellation visits every order.
+    fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
+        if self.after_sale_header().status == EventStatus::Cancelled {
+            let all = self.lineage(order).map(|it| it.withheld.saturating_add(it.retained));
+            return Vec::from_iter(all.map(|amount| (order, amount)));
+        }
+        let withheld = self.total_withheld(order);
+        if withheld == 0 {
+            return Vec::new();
+        }
+        let needed = match removal {
+            Some(removal) => self.unearned_discounts(order, self.remaining_tickets(removal)).gross(),
+            None => self.unearned_now(order),
+        };
+        // Release what was withheld beyond the discount that is still unearned, starting with this order.
+        let mut excess = self.round_down_to_step(order, withheld.saturating_sub(needed).max(0));
+        let mut all = self.related_orders(order);
+        all.sort_by_key(|(other, _)| *other != order);
+        Vec::from_iter(all.into_iter().filter_map(|(order, _)| {
+            let amount = excess.min(self.withheld(order));
+            excess = excess.saturating_sub(amount);
+            (amount > 0).then_some((order, amount))
+        }))
+    }
+
+    /// Adds the retained money that this refund releases. A goodwill refund or a dispute may have used up some of it.
+    pub(crate) fn with_released(&self, mut removal: Removal) -> Removal {
+        let own = removal.order.id;
+        for (order, amount) in self.releasable(own, Some(&removal)) {
+            let mut retained = self.money_of(order).kept;
+            retained.retain(|fund| !self.has_lost_dispute(fund.source));
+            let refund = amount.min(Fund::total(&retained));
+            if order == own {
+                (removal.released, removal.released_refund) = (amount, refund);
+            } else if !self.is_second_hand(own) {
+                removal.related_refund = removal.related_refund.saturating_add(refund);
+            }
+        }
+        removal
+    }
+
+    /// Deducts `amount` from the order's withheld money first, and then from its retained money.
+    fn release(&mut self, order: OrderId, amount: i64) {
+        if amount > 0 {
+            self.change_lineage(order, |lineage| {
+                let beyond = amount.saturating_sub(lineage.withheld).max(0);
+                lineage.withheld = lineage.withheld.saturating_sub(amount).max(0);
+                lineage.retained = lineage.retained.saturating_sub(beyond);
+            });
+        }
+    }
+
+    /// Refunds the purchase's retained money that has become refundable, and posts it to the ledger.
+    pub(crate) fn release_withheld(&mut self, order: OrderId) {
+        for (order, amount) in self.releasable(order, None) {
+            self.release(order, amount);
+            self.refund_retained(order, amount, ReversalReason::Imposed);
+        }
+    }
+}

@@ -1,0 +1,90 @@
+//! Questions that take several subjects to answer. Any subject may ask them.
+
+use onsale_core::idempotency::RETENTION_MS;
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::orders::{LATE_PAYMENT_MS, Payment, Stage, WaitStage};
+use onsale_core::rejection::Rejection;
+
+use crate::orders::season_part::Season;
+use crate::orders::vault::{Origin, VaultEntry};
+use crate::payments::drop_checkouts::LAST_MESSAGE_MS;
+use crate::sale::Sale;
+use crate::sale::after_sale::FundSource;
+use crate::sale::references::table::Subject;
+
+impl Sale {
+    pub(crate) fn is_abandoned(&self, entry: &VaultEntry, now_ms: u64) -> bool {
+        let Origin::Checkout { order, hold, .. } = entry.origin else {
+            return false;
+        };
+        // Count the age from the end of the wait for a slow payment (a bank transfer or debit), or else from the
+        // checkout.
+        let since_ms = match self.payment(order).map(Payment::wait) {
+            Some(WaitStage::Running { .. }) => return false,
+            Some(WaitStage::Ended { at_ms }) => at_ms,
+            Some(WaitStage::NotStarted) | None => entry.at_ms,
+        };
+        let age_ms = now_ms.saturating_sub(since_ms);
+        match (self.payment(order), hold) {
+            // The purchase of a season ticket is still being decided.
+            _ if self.season(order).is_some_and(Season::is_pinned) => false,
+            _ if self.is_basket_settling(order) => false,
+            _ if self.is_exchange_deciding(order) => false,
+            _ if self.is_charged_without_order(order) => age_ms >= LAST_MESSAGE_MS,
+            // The hold has expired, but late money can still buy its seats.
+            (Some(payment), _) if payment.lapsed.is_some() => age_ms >= LATE_PAYMENT_MS,
+            (Some(payment), _) if payment.was_processing() => age_ms >= LAST_MESSAGE_MS,
+            (Some(payment), _) => payment.stage != Stage::Awaiting,
+            (None, Some(_)) if self.late_part(order, now_ms).is_some() => false,
+            (None, Some(_)) if self.is_announcing_cancellation() => false,
+            (None, Some(hold)) => self.seating.hold(hold).is_none(),
+            // A retry may still start the payment.
+            (None, None) => age_ms >= RETENTION_MS,
+        }
+    }
+
+    /// Returns the carts that exchanges have pinned.
+    pub(crate) fn exchange_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
+        self.prepared_exchanges(false)
+            .filter(|work| self.pinned_cart(&work.exchange).is_some())
+            .map(|work| (work.exchange.hold, work.exchange.seller))
+    }
+
+    /// Rejects an order ID that an undecided exchange has claimed.
+    pub(crate) fn check_no_exchange_into(&self, order: OrderId) -> Result<(), Rejection> {
+        let mut exchanges = self.prepared_exchanges(false);
+        if exchanges.any(|work| work.exchange.trade_in.new_order == order) {
+            return Err(Rejection::OrderIdInUse);
+        }
+        Ok(())
+    }
+
+    /// Returns whether a source of an order's money is suspended.
+    pub(crate) fn is_suspended(&self, order: OrderId, source: FundSource) -> bool {
+        let suspensions = &self.extensions.purchases.suspensions;
+        match source {
+            FundSource::Partner => false,
+            FundSource::Payment { order } => suspensions.transfers.get(&order).is_some_and(|it| it.is_reversal),
+            FundSource::Voucher { key } => self.is_gift_payment_suspended((self.first_order(order), key)),
+            FundSource::Share { id } => suspensions.shares.contains(&id),
+        }
+    }
+
+    /// Returns whether a hold is active, or an order is placed or has been asked for.
+    pub(crate) fn has_subject(&self, subject: Subject) -> bool {
+        if !subject.is_order {
+            let hold = self.seating.hold(HoldId(subject.id));
+            return hold.is_some_and(|it| it.partner == subject.partner);
+        }
+        let order = OrderId(subject.id);
+        self.orders.check_new(order).is_err()
+            || self.season(order).is_some()
+            || self.basket(order).is_some()
+            || self.is_exchange_deciding(order)
+    }
+
+    /// Returns the holds that imports and exchanges have pinned.
+    pub(crate) fn holds_of_imports_and_exchanges(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
+        self.after_sale_header().imports.pinned_holds().chain(self.exchange_holds())
+    }
+}

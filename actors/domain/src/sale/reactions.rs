@@ -1,0 +1,93 @@
+//! What later subjects do when something happens in an earlier one, in the order of their effects. Any subject may call
+//! these. `apply` lists what follows every command.
+
+mod charge;
+
+use onsale_core::change::Change;
+use onsale_core::ids::OrderId;
+
+use crate::command::service::SeatsResult;
+use crate::money::gift_cards::EntryId;
+use crate::orders::season_part::Season;
+use crate::orders::vault::Origin;
+use crate::sale::Sale;
+
+impl Sale {
+    /// Gives a new order the group, the contact and the holders that were stored for it.
+    pub(crate) fn apply_checkout(&mut self, order: OrderId) {
+        self.carry_email_changes(order);
+        if let Some((partner, name)) = self.checkout_group(order) {
+            // The order stands even if its group has closed. It can still join another.
+            let _refusal = self.join_group(partner, order, &name);
+        }
+        for entry in self.take_checkout(order, |_, _| true) {
+            let Origin::Checkout { hold, place, .. } = entry.origin else {
+                continue;
+            };
+            // Ignore details that were stored for a different hold under the same order ID.
+            if hold.is_some() && hold != self.orders.get(order).map(|it| it.hold) {
+                continue;
+            }
+            if let Some(position) = place.filter(|_| entry.envelope.has_answers()) {
+                if self.orders.check_paid(order, entry.partner).is_ok() {
+                    self.store_answers(order, position, &entry.envelope);
+                }
+                continue;
+            }
+            // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
+            let (partner, by_staff, person) = (entry.partner, false, Some(&entry.envelope));
+            let _refusal = match place {
+                Some(place) => self.describe_ticket((partner, by_staff), (order, place), person, None),
+                None => self
+                    .describe_order(partner, order, person, &String::new())
+                    .inspect(|_| self.notify_if_moved(order, entry.at_ms)),
+            };
+        }
+        self.keep_advance_invoice(order);
+    }
+
+    /// An unpaid order gave way to another order of its buyer.
+    pub(crate) fn on_order_displaced(&mut self, order: OrderId) {
+        self.withdraw_from_basket(order);
+    }
+
+    /// A checkout without a hold or a payment here can no longer become an order.
+    pub(crate) fn on_checkout_forgotten(&mut self, order: OrderId) {
+        self.forget_late_part(order);
+    }
+
+    /// The time for which a payment is awaited has changed.
+    pub(crate) fn on_payment_wait_changed(&mut self, order: OrderId) {
+        self.announce_basket_payment(order);
+    }
+
+    /// A season ticket was refunded outside Onsale.
+    pub(crate) fn on_season_refunded_outside(
+        &mut self,
+        order: OrderId,
+        season: Season,
+        changes: &mut Vec<Change>,
+    ) -> SeatsResult {
+        self.end_refunded_season(order, season, changes)
+    }
+
+    /// This event has sold its part of a basket.
+    pub(crate) fn on_basket_part_sold(&mut self, changes: &mut Vec<Change>) {
+        self.retry_lost_trade_ins(changes);
+    }
+
+    /// A gift card that paid here has lost its money, or has it back.
+    pub(crate) fn on_gift_card_suspension(&mut self, id: EntryId, is_suspended: bool) {
+        self.suspend_gift_payment(id, is_suspended);
+    }
+
+    /// A restore or a takeover may have lost the end of the log.
+    pub(crate) fn on_data_lost(&mut self) {
+        // The lost part of the log may have sent or cancelled the mailings.
+        if self.organiser().is_some_and(|it| it.mailings.has_active())
+            && let Ok(organiser) = self.organiser_mut()
+        {
+            organiser.mailings.pause();
+        }
+    }
+}

@@ -1,0 +1,81 @@
+//! `AskReminder`: subscribes a visitor to a reminder before the sale opens. Subscribing twice yields one reminder.
+//!
+//! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
+//! fields (0 if absent), and `fingerprint` is a hash of all its contents.
+
+use std::sync::Arc;
+
+use onsale_core::features::Feature;
+use onsale_core::ids::PartnerId;
+use onsale_core::rejection::Rejection;
+
+use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::orders::vault::{Envelope, Origin};
+use crate::sale::Sale;
+use crate::sale::after_sale::ROWS_MAX;
+
+/// How many of the newest vault entries with the same address are searched for an earlier subscription.
+const SEARCH_MAX: usize = 100;
+/// How long before the lobby or the sale opens a reminder is sent, unless the policy says when.
+const NOTICE_MS: u64 = 15 * 60 * 1000;
+
+impl Sale {
+    /// Returns when reminders are sent, and the opening that they announce. Before log level 3 only a policy sets them.
+    pub fn reminder_times(&self) -> Option<(u64, u64)> {
+        let policy = self.policy();
+        if policy.remind_at_ms != 0 {
+            return Some((policy.remind_at_ms, policy.opens_at_ms));
+        }
+        if !self.has(Feature::DefaultReminders) || policy.is_silent {
+            return None;
+        }
+        let plan = self.room().map(|room| room.plan());
+        let opens_ms = plan.map(|plan| plan.open_at_ms).max(self.sale_opens_ms())?;
+        let first_ms = plan.map_or(opens_ms, |plan| plan.lobby_at_ms);
+        Some((first_ms.saturating_sub(NOTICE_MS), opens_ms))
+    }
+
+    pub(crate) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> SeatsResult {
+        self.vault.check_new(contact)?;
+        let times = self.reminder_times();
+        if times.is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
+            return Err(Rejection::NoReminders);
+        }
+        check_len(self.after_sale.reminders.len(), ROWS_MAX)?;
+        // Update an earlier subscription in place. A new one is keyed by the next envelope number.
+        let row = match self.earlier_reminder(partner, contact) {
+            Some((_, existing)) if existing.fingerprint == contact.fingerprint => {
+                return no_seats();
+            }
+            Some((row, _)) => row,
+            None => self.vault.total_stored().into(),
+        };
+
+        self.changing = true;
+        let origin = Origin::Reminder { row };
+        let replaces = self.after_sale.reminders.get(row).copied();
+        let by_staff = false;
+        let owner = (partner, by_staff);
+        let number = self.store_envelope(owner, origin, contact, replaces, Vec::new());
+        self.after_sale.reminders.update(row, |it| *it = number);
+        no_seats()
+    }
+
+    /// Finds the partner's existing reminder for the same addresses, and returns its row and encrypted contact.
+    fn earlier_reminder(&self, partner: PartnerId, new: &Envelope) -> Option<(u128, &Envelope)> {
+        let addresses = (new.tags.mail, new.tags.phone);
+        // Search by either address. `max` picks one that is present.
+        let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
+        similar.rev().take(SEARCH_MAX).find_map(|number| {
+            let entry = self.vault.get(number)?;
+            let Origin::Reminder { row } = entry.origin else {
+                return None;
+            };
+            let tags = &entry.envelope.tags;
+            (entry.partner == partner
+                && (tags.mail, tags.phone) == addresses
+                && self.after_sale.reminders.get(row) == Some(&number))
+            .then_some((row, &*entry.envelope))
+        })
+    }
+}

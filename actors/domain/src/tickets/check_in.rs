@@ -1,0 +1,5 @@
+//! The commands that record scans at a door. `onsale_core::check_in` has the rules of entry.
+
+mod check_out;
+mod record_scan;
+mod undo_scan;

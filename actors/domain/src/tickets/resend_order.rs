@@ -1,0 +1,18 @@
+//! `ResendOrder`: sends the buyer the order's confirmation again, with its current tickets and codes.
+
+use onsale_core::ids::{OrderId, PartnerId};
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::orders::outbox::OutboxTopic;
+use crate::sale::Sale;
+
+impl Sale {
+    pub(crate) fn resend_order(&mut self, partner: PartnerId, order: OrderId) -> SeatsResult {
+        self.orders.check_paid(order, partner)?;
+
+        self.changing = true;
+        let (paper, invoice) = (false, false);
+        self.notify(order, OutboxTopic::Addressed { paper, invoice });
+        no_seats()
+    }
+}

@@ -1,0 +1,79 @@
+//! `ResolveMessages`: staff resend or dismiss one undelivered message, or all that have failed.
+//!
+//! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
+//! outbox. A *guest* is a recipient other than the order's buyer, such as the recipient of a gift.
+
+use std::sync::Arc;
+
+use onsale_core::ids::OrderId;
+use onsale_core::rejection::Rejection;
+use onsale_core::stored;
+
+use crate::command::service::{SeatsResult, no_seats};
+use crate::orders::outbox::{RETRYING_MAX, UndeliveredMessage};
+use crate::orders::vault::{Envelope, Origin};
+use crate::sale::Sale;
+
+#[derive(Clone, Debug, Default, PartialEq, Eq)]
+pub struct Resolution {
+    pub destination: String,
+    /// `None` selects every failed message.
+    pub sequence: Option<u32>,
+    pub is_dismissal: bool,
+    /// The corrected contact of the message's recipient.
+    pub contact: Option<Arc<Envelope>>,
+}
+
+stored!(Resolution: destination sequence is_dismissal contact);
+
+impl Sale {
+    pub(crate) fn resolve_messages(&mut self, resolution: &Resolution) -> SeatsResult {
+        let position = self.position(&resolution.destination);
+        let position = position.ok_or(Rejection::UnknownDestination)?;
+        let messages = match resolution.sequence {
+            Some(sequence) => Vec::from_iter(self.undelivered(position, sequence)),
+            None => {
+                // Take only as many as the retry queue has room for.
+                let mut failed = self.failed_messages(position);
+                failed.truncate(RETRYING_MAX.saturating_sub(position.retrying.len()));
+                failed
+            }
+        };
+        if let Some(contact) = &resolution.contact {
+            // A contact can be corrected only for a single message. Sequence numbers count from 1.
+            let message = resolution.sequence.and(messages.first());
+            let message = message.ok_or(Rejection::UnknownOrder)?;
+            match self.outbox_entry(message.sequence.saturating_sub(1)) {
+                Some(entry) if entry.topic.is_for_guest() => self.correct_guest(entry, contact)?,
+                _ => self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?,
+            }
+        }
+
+        let position = self.position_mut(&resolution.destination)?;
+        if resolution.is_dismissal && resolution.sequence.is_none() {
+            position.forget_failed();
+            return no_seats();
+        }
+        for message in messages {
+            position.forget(message.sequence);
+            if !resolution.is_dismissal {
+                position.retry(UndeliveredMessage { attempts: 0, due_ms: 0, ..message });
+            }
+        }
+        no_seats()
+    }
+
+    /// Replaces an order's contact without adding a message. An erased contact is not brought back.
+    fn correct_contact(&mut self, order: OrderId, contact: &Arc<Envelope>) -> Result<(), Rejection> {
+        self.vault.check_new(contact)?;
+        let old = self.after_sale_record(order).and_then(|record| record.contact);
+        let entry = old.and_then(|number| self.vault.get(number));
+        let entry = entry.ok_or(Rejection::UnknownOrder)?;
+        let owner = (entry.partner, entry.by_staff);
+
+        self.changing = true;
+        let number = self.store_envelope(owner, Origin::Order { order }, contact, old, Vec::new());
+        self.change_after_sale_record(order, |record| record.contact = Some(number));
+        Ok(())
+    }
+}

@@ -1,0 +1,26 @@
+//! Re-encrypts a buyer's data for an exchange between dates.
+
+use std::sync::Arc;
+
+use onsale_api::problem::Problem;
+use onsale_core::ids::PartnerId;
+use onsale_domain::orders::vault::Envelope;
+use onsale_engine::routing::Router;
+
+use crate::BoxOfficeAdmin;
+
+impl BoxOfficeAdmin {
+    /// Re-encrypts personal data for another event.
+    pub(crate) fn reseal(
+        &self,
+        envelope: &Envelope,
+        (from, to): (u64, u64),
+        partner: PartnerId,
+    ) -> Result<Arc<Envelope>, Problem> {
+        let sealed = self.node.router().master_file().open().and_then(|master| {
+            let person = master.decrypt_person(from, envelope)?;
+            master.encrypt_person(to, partner, &person)
+        });
+        sealed.map(Arc::new).map_err(Problem::rejected)
+    }
+}

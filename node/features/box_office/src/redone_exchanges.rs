@@ -1,0 +1,57 @@
+//! Copies the contact to the new order of an exchange that was redone after a loss of data. The resolver cannot,
+//! because messages between events carry no personal data.
+
+use std::sync::Arc;
+use std::time::Duration;
+
+use futures::future::BoxFuture;
+use onsale_actors::sales::sweep::{Scope, Sweep};
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::protocol::orphans::Link;
+use onsale_engine::archive::ArchiveSummary;
+use onsale_engine::privacy_search::Search;
+use tokio::time::{Instant, sleep, timeout};
+
+use crate::BoxOfficeAdmin;
+
+const INTERVAL: Duration = Duration::from_secs(5);
+
+impl BoxOfficeAdmin {
+    /// Visits the events that this node leads, until the node stops.
+    pub fn run_redone_exchanges(self: Arc<Self>) -> BoxFuture<'static, ()> {
+        Box::pin(async move {
+            let mut sweep = Sweep::<()>::default();
+            loop {
+                sleep(INTERVAL).await;
+                let scope = Scope::led(&self.node.parts.cluster);
+                for (sale, ()) in sweep.next_round(&self.node.router().sales, scope) {
+                    // An event with a discrepancy is never archived.
+                    let read = sale.read_or_cached(
+                        |sale: &Sale, _| sale.exchanges_without_contact(),
+                        |_: &ArchiveSummary| Some(Vec::new()),
+                    );
+                    let orders = timeout(INTERVAL, read).await.ok().and_then(Result::ok);
+                    sweep.put(&sale, (), orders.as_ref().is_some_and(Vec::is_empty));
+                    for (order, partner, old) in orders.into_iter().flatten() {
+                        // A failure is retried in the next round.
+                        self.copy_contact(old, sale.id().0, order, partner).await;
+                    }
+                }
+            }
+        })
+    }
+
+    async fn copy_contact(&self, (from, old): Link, to: u64, order: OrderId, partner: PartnerId) -> Option<()> {
+        let router = Arc::clone(self.node.router());
+        let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
+        let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
+        let contact = self.reseal(&entry.envelope, (from.0, to), partner);
+        let describe = Service::DescribeOrder { order, contact: Some(contact.ok()?), referral: String::new() };
+        // The key has the layout of a UUIDv7: the time, the version, and bits of the order's ID.
+        let key = u128::from(self.node.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | order.0 << 66 >> 66;
+        let result = self.node.command_as((partner, ChannelId(0)), to, IdempotencyKey(key), describe.into());
+        result.await.ok().map(drop)
+    }
+}

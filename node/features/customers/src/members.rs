@@ -1,0 +1,237 @@
+//! Sets up membership plans, and lists, exports and changes their cards.
+
+use futures::future::BoxFuture;
+use onsale_admin::refusals::internal;
+use onsale_admin::routes::{Call, Routes};
+use onsale_admin::type_erased::blocking;
+use onsale_api::call::Answer;
+use onsale_api::members::{
+    MemberCard, MemberList, MemberQuery, MembershipPlan, MembershipPlans, day_text, parse_period,
+};
+use onsale_api::operation::{Reply, TicketIndex};
+use onsale_api::operations::customers::members::{ChangeMemberCard, ExportMembers, ListMembers, ListMembershipPlans};
+use onsale_api::problem::Problem;
+use onsale_api::reports::{CSV, Format};
+use onsale_api::responses::Applied;
+use onsale_api::table::{Cell, Column, Kind, Provenance};
+use onsale_api::text::id_text;
+use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_domain::orders::vault::DisclosureKind;
+use onsale_domain::promotions::memberships::{Card, CardChange, CardSelection, MembershipChange};
+use onsale_engine::customers::events_by_organiser;
+use onsale_engine::privacy::Decryptor;
+use onsale_reports::export::Export;
+use onsale_tickets::TicketId;
+use onsale_units::message;
+use onsale_units::text::fold;
+
+use crate::CustomerAdmin;
+use crate::directory::{Loaded, unavailable};
+
+const ORDERS_PER_READ: u32 = 500;
+const CARDS_PER_COMMAND: usize = 1_000;
+const PAGE_SIZE: usize = 50;
+
+pub(crate) fn routes(routes: &mut Routes<'_, CustomerAdmin>) {
+    routes.add(CustomerAdmin::list_membership_plans);
+    routes.add(CustomerAdmin::list_members);
+    routes.add(CustomerAdmin::export_members);
+    routes.add(CustomerAdmin::change_member_card);
+}
+
+impl CustomerAdmin {
+    async fn list_membership_plans(&self, call: &Call, _: ListMembershipPlans) -> Answer<MembershipPlans> {
+        let mut plans = Vec::new();
+        let (client, mut organisers) = (self.customer_client()?, events_by_organiser(&self.node.map()));
+        organisers.retain(|name, _| call.caller.can_access(name));
+        for organiser in organisers.into_keys() {
+            let ids = client.plans(&organiser).await.map_err(unavailable)?;
+            let none = Vec::from_iter(ids.into_iter().map(|id| (id, CardSelection::Contacts { numbers: Vec::new() })));
+            for (id, found) in client.cards(none).await.map_err(unavailable)? {
+                plans.push(MembershipPlan {
+                    event_id: id.0,
+                    name: self.node.event_entry(id.0)?.name,
+                    organiser: organiser.clone(),
+                    test_mode: found.is_test,
+                    is_on_sale: found.is_on_sale,
+                    terms: found.plan.as_ref().into(),
+                });
+            }
+        }
+        Ok(MembershipPlans { plans })
+    }
+
+    async fn change_member_card(
+        &self,
+        _: &Call,
+        ChangeMemberCard { event_id, order_id: order, place: TicketIndex(place), body: request }: ChangeMemberCard,
+    ) -> Answer<Applied> {
+        let old = self.node.query(event_id, move |sale, _| -> Result<_, Rejection> {
+            let ticket = sale.tickets(order)?.into_iter().find(|it| it.number.place == place);
+            Ok(sale.card_period(&ticket.ok_or(Rejection::UnknownTicket)?))
+        });
+        let old = old.await?.map_err(Problem::rejected)?.ok_or_else(not_a_plan)?;
+        let period = parse_period(
+            &request.valid_from.unwrap_or_else(|| day_text(old.first)),
+            &request.valid_until.unwrap_or_else(|| day_text(old.last)),
+        )?;
+        let cards =
+            vec![CardChange { order, place, period: (period != old).then_some(period), is_ended: request.is_ended }];
+        let change = MembershipChange::Cards { cards };
+        self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await
+    }
+
+    pub fn change_cards<'a>(&'a self, event_id: u64, cards: &'a [CardChange]) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            for cards in cards.chunks(CARDS_PER_COMMAND) {
+                let change = MembershipChange::Cards { cards: cards.to_vec() };
+                self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
+            }
+            Ok(())
+        })
+    }
+
+    /// Changes older cards as a part of an import, if it has added any, so that an undo restores their dates.
+    pub fn redate_cards<'a>(
+        &'a self,
+        event_id: u64,
+        import: Option<u128>,
+        cards: &'a [CardChange],
+    ) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            let is_recorded = onsale_core::features::Feature::UndoneCardDates.is_active_at(self.node.map().log_level());
+            let Some(import) = import.filter(|_| is_recorded) else {
+                return self.change_cards(event_id, cards).await;
+            };
+            // An empty list is recorded too, which tells the import from those of earlier releases.
+            for start in (0..cards.len().max(1)).step_by(CARDS_PER_COMMAND) {
+                let cards = Vec::from_iter(cards[start..].iter().take(CARDS_PER_COMMAND).copied());
+                let change = MembershipChange::ImportedDates { import, cards };
+                self.node.run_service(event_id, IdempotencyKey(0), Service::ChangeMemberships { change }).await?;
+            }
+            Ok(())
+        })
+    }
+
+    async fn list_members(&self, _: &Call, ListMembers { event_id, query }: ListMembers) -> Answer<MemberList> {
+        self.matching_members(event_id, query, PAGE_SIZE).await
+    }
+
+    /// Returns the cards as CSV, which the import reads again.
+    async fn export_members(&self, _: &Call, ExportMembers { event_id, query }: ExportMembers) -> Answer<Reply> {
+        let list = self.matching_members(event_id, query, usize::MAX).await?;
+        let write = move || {
+            let names =
+                ["name", "email", "phone", "member_number", "onsale_card", "valid_from", "valid_until", "status"];
+            let rows = Vec::from_iter(list.members.into_iter().map(|it| {
+                Vec::from(
+                    [
+                        it.name,
+                        it.email,
+                        it.phone,
+                        it.member_number,
+                        it.card,
+                        it.valid_from,
+                        it.valid_until,
+                        it.status.into(),
+                    ]
+                    .map(Cell::Text),
+                )
+            }));
+            Export::new(Format::Csv, &Provenance::default(), &names.map(|name| Column::new(name, Kind::Text)))?
+                .write(&rows)
+        };
+        Ok(Reply::file(CSV, blocking(write).await?.map_err(internal)?).uncached())
+    }
+
+    /// Returns the newest cards first. A page ends with a whole order.
+    async fn matching_members(&self, event_id: u64, query: MemberQuery, max: usize) -> Answer<MemberList> {
+        let replica = self.node.fresh_replica(event_id).await?;
+        let count = self.node.read(&replica, |sale, _| sale.membership_plan().map_or(0, |_| sale.orders_placed()));
+        let mut end = count.await?.min(query.page.unwrap_or(u32::MAX));
+        let (plan, words) =
+            (self.node.event_entry(event_id)?.name, Vec::from_iter(query.q.split_whitespace().take(8).map(fold)));
+        let (decryptor, mut members) = (self.node.decryptor(event_id), Vec::new());
+        while end > 0 && members.len() < max {
+            let indexes = end.saturating_sub(ORDERS_PER_READ)..end;
+            let page = self.node.read(&replica, move |sale, now_ms| {
+                Vec::from_iter(indexes.rev().map(|index| cards_in(sale, index, now_ms)))
+            });
+            for order in page.await? {
+                if members.len() >= max {
+                    break;
+                }
+                end -= 1;
+                let (number, cards) = order.unwrap_or_default();
+                for card in cards.iter().filter(|card| query.status.as_ref().is_none_or(|it| it == card.status.name()))
+                {
+                    let row =
+                        MemberCard { member_number: number.clone(), ..describe(event_id, &plan, card, &decryptor)? };
+                    let texts = [&row.name, &row.email, &row.phone, &row.card, &number];
+                    if words.iter().all(|word| texts.iter().any(|text| fold(text).contains(word))) {
+                        members.push(row);
+                    }
+                }
+            }
+        }
+        if !members.is_empty() {
+            self.node.audit_read(event_id, DisclosureKind::List).await?;
+        }
+        Ok(MemberList { members, next_page: (end > 0).then_some(end) })
+    }
+
+    pub fn member_card(&self, plan: SaleId, card: &Card) -> Result<MemberCard, Problem> {
+        describe(plan.0, &self.node.event_entry(plan.0)?.name, card, &self.node.decryptor(plan.0))
+    }
+
+    /// Returns the cards among the orders of a customer that the caller may see.
+    pub(crate) async fn memberships_of(&self, loaded: &Loaded) -> Answer<Vec<MemberCard>> {
+        let client = self.customer_client()?;
+        let plans = client.plans(&loaded.organiser).await.map_err(unavailable)?;
+        let (all, mut rows) = (client.cards_of(&loaded.organiser, &plans, &loaded.customer).await, Vec::new());
+        for (plan, found) in all.map_err(unavailable)? {
+            for card in &found.cards {
+                if loaded.contacts.iter().any(|it| (it.event, it.contact.order) == (plan, Some(card.order))) {
+                    rows.push(self.member_card(plan, card)?);
+                }
+            }
+        }
+        rows.sort_by(|a, b| b.valid_until.cmp(&a.valid_until));
+        Ok(rows)
+    }
+}
+
+fn not_a_plan() -> Problem {
+    Problem::bad_request(message!("members.no_plan"))
+}
+
+/// Returns an order's imported member number, and its cards.
+fn cards_in(sale: &Sale, index: u32, now_ms: u64) -> Option<(String, Vec<Card>)> {
+    let id = sale.nth_order(index)?;
+    let order = sale.order(id).filter(|_| sale.is_imported(id));
+    let number = order.map(|it| String::from_utf8_lossy(it.payment.as_bytes()).into_owned());
+    let cards = sale.tickets(id).ok()?.into_iter().filter_map(|it| sale.member_card(&it, now_ms));
+    Some((number.unwrap_or_default(), cards.collect()))
+}
+
+fn describe(event_id: u64, plan: &str, card: &Card, decryptor: &Decryptor) -> Result<MemberCard, Problem> {
+    let contact = decryptor.decrypt(card.contact.as_ref()).map_err(Problem::rejected)?;
+    let holder = decryptor.decrypt(card.holder.as_ref()).map_err(Problem::rejected)?.name;
+    Ok(MemberCard {
+        event_id,
+        plan: plan.into(),
+        order_id: id_text(card.order.0),
+        place: u32::from(card.number.place) + 1,
+        card: TicketId::current_number(event_id, card.number, card.order, card.number_ending()),
+        member_number: String::new(),
+        name: if holder.is_empty() { contact.name } else { holder },
+        email: contact.mail,
+        phone: contact.phone,
+        valid_from: day_text(card.period.first),
+        valid_until: day_text(card.period.last),
+        status: card.status.name(),
+    })
+}

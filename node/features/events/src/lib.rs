@@ -1,0 +1,137 @@
+//! Setting up and running events: halls, dates, prices, policies and waiting rooms.
+
+mod catalogue;
+mod checklist;
+mod create;
+mod defaults;
+mod describe;
+mod forecast;
+mod funding;
+mod gift_card_sales;
+mod hall_move;
+mod halls;
+mod imports;
+pub mod layout;
+mod lifecycle;
+mod membership_plans;
+mod moves;
+mod past;
+mod policy;
+mod price_preview;
+mod prices;
+mod products;
+mod promo_codes;
+mod publication;
+mod reads;
+mod referrals;
+mod rehearsal;
+mod reschedule;
+mod revision;
+pub mod schedule;
+mod seats;
+mod section_status;
+mod sellers;
+mod series;
+mod shared_codes;
+mod slots;
+mod terms;
+mod test_mode;
+pub mod unsafe_terms;
+mod waiting_room;
+mod waitlist;
+mod warnings;
+
+use std::sync::Arc;
+
+use onsale_admin::LocalNode;
+use onsale_admin::routes::Routes;
+use onsale_auth::shares::TenantSemaphore;
+use onsale_box_office::BoxOfficeAdmin;
+use onsale_customers::CustomerAdmin;
+use onsale_engine::catalogue::Catalogue;
+use onsale_engine::forecast::price::Proposals;
+use onsale_engine::recommend::{AlsoBought, Recommendations};
+use onsale_messages::MessageAdmin;
+use onsale_money::MoneyAdmin;
+use onsale_team::TeamAdmin;
+use tokio::sync::Semaphore;
+
+pub struct EventAdmin {
+    node: Arc<LocalNode>,
+    team: Arc<TeamAdmin>,
+    money: Arc<MoneyAdmin>,
+    customers: Arc<CustomerAdmin>,
+    box_office: Arc<BoxOfficeAdmin>,
+    messages: Arc<MessageAdmin>,
+    /// Seating plans are large, so they are parsed one at a time.
+    plan_import_permits: Semaphore,
+    /// Price proposals that wait for a decision.
+    proposals: Proposals,
+    recommendations: Recommendations,
+    /// Partners get recommendations for as long as this exists.
+    _also_bought: Option<Arc<AlsoBought>>,
+    catalogue: Catalogue,
+    /// Limits concurrent visitor simulations.
+    rehearsals: TenantSemaphore,
+}
+
+impl EventAdmin {
+    pub fn new(
+        node: &Arc<LocalNode>,
+        team: &Arc<TeamAdmin>,
+        money: &Arc<MoneyAdmin>,
+        customers: &Arc<CustomerAdmin>,
+        box_office: &Arc<BoxOfficeAdmin>,
+        messages: &Arc<MessageAdmin>,
+    ) -> EventAdmin {
+        EventAdmin {
+            node: Arc::clone(node),
+            team: Arc::clone(team),
+            money: Arc::clone(money),
+            customers: Arc::clone(customers),
+            box_office: Arc::clone(box_office),
+            messages: Arc::clone(messages),
+            plan_import_permits: Semaphore::new(1),
+            proposals: Default::default(),
+            recommendations: Default::default(),
+            _also_bought: node.parts.index.clone().map(|index| node.router().recommend_from(index)),
+            catalogue: Default::default(),
+            rehearsals: TenantSemaphore::new(rehearsal::CONCURRENCY),
+        }
+    }
+}
+
+pub fn routes(routes: &mut Routes<'_, EventAdmin>) {
+    catalogue::routes(routes);
+    create::routes(routes);
+    describe::routes(routes);
+    forecast::routes(routes);
+    gift_card_sales::routes(routes);
+    hall_move::routes(routes);
+    halls::routes(routes);
+    imports::routes(routes);
+    lifecycle::routes(routes);
+    membership_plans::routes(routes);
+    moves::routes(routes);
+    past::routes(routes);
+    policy::routes(routes);
+    price_preview::routes(routes);
+    prices::routes(routes);
+    products::routes(routes);
+    promo_codes::routes(routes);
+    reads::routes(routes);
+    referrals::routes(routes);
+    rehearsal::routes(routes);
+    reschedule::routes(routes);
+    revision::routes(routes);
+    seats::routes(routes);
+    section_status::routes(routes);
+    sellers::routes(routes);
+    series::routes(routes);
+    shared_codes::routes(routes);
+    slots::routes(routes);
+    terms::routes(routes);
+    test_mode::routes(routes);
+    waiting_room::routes(routes);
+    waitlist::routes(routes);
+}

@@ -1,0 +1,93 @@
+//! Blocks and unblocks seats.
+
+use onsale_admin::commands::Executed;
+use onsale_admin::places::{places, truncate, with_seat_name};
+use onsale_admin::routes::{Call, Routes};
+use onsale_api::call::{Answer, Refusal};
+use onsale_api::operations::events::seats::{BlockSeats, UnblockSeats};
+use onsale_api::problem::Problem;
+use onsale_api::requests::SeatList;
+use onsale_api::responses;
+use onsale_core::ids::IdempotencyKey;
+use onsale_domain::command::Command;
+use onsale_proto::channel::v1::SeatMap;
+
+use crate::EventAdmin;
+
+pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
+    routes.add(EventAdmin::block_seats);
+    routes.add(EventAdmin::unblock_seats);
+}
+
+impl EventAdmin {
+    async fn block_seats(&self, call: &Call, BlockSeats { event_id, body }: BlockSeats) -> Answer<responses::Applied> {
+        self.block(event_id, call.key, body).await
+    }
+
+    async fn unblock_seats(
+        &self,
+        call: &Call,
+        UnblockSeats { event_id, body }: UnblockSeats,
+    ) -> Answer<responses::Applied> {
+        self.unblock(event_id, call.key, body).await
+    }
+
+    /// Takes available seats off sale.
+    pub(crate) async fn block(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<responses::Applied> {
+        let purpose = list.purpose()?;
+        list.check()?;
+        let map = self.node.read_layout(event_id).await?.map;
+        let seats = &list.into_domain(&map)?;
+        let block = match &purpose {
+            Some(purpose) => Command::BlockSeatsFor { purpose, seats },
+            None => Command::BlockSeats { seats },
+        };
+        self.command_on_seats(event_id, key, block, &map).await
+    }
+
+    /// Puts blocked seats back on sale: either the listed ones, or all that are blocked for a purpose.
+    pub(crate) async fn unblock(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        list: SeatList,
+    ) -> Answer<responses::Applied> {
+        let purpose = list.purpose()?;
+        match &purpose {
+            Some(_) if !list.is_empty() => {
+                let reason = "purpose: selects all seats blocked for that purpose, so it cannot be \
+                     combined with a list of seats";
+                return Err(Problem::bad_request(reason).into());
+            }
+            Some(_) => {}
+            None => list.check()?,
+        }
+        let map = self.node.read_layout(event_id).await?.map;
+        let seats = match &purpose {
+            Some(_) => Vec::new(),
+            None => list.into_domain(&map)?,
+        };
+        let unblock = match &purpose {
+            Some(purpose) => Command::UnblockPurpose { purpose },
+            None => Command::UnblockSeats { seats: &seats },
+        };
+        self.command_on_seats(event_id, key, unblock, &map).await
+    }
+
+    /// Runs a command. The result names the seats that changed, or the seat that caused a rejection.
+    async fn command_on_seats(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        command: Command<'_>,
+        map: &SeatMap,
+    ) -> Answer<responses::Applied> {
+        match self.node.command_with_seats(event_id, key, command).await {
+            Ok(Executed { applied, seats }) => {
+                Ok(responses::Applied { places: truncate(places(map, seats.as_slice())), ..applied })
+            }
+            Err(Refusal::Problem(problem)) => Err(with_seat_name(problem, map).into()),
+            Err(redirect) => Err(redirect),
+        }
+    }
+}

@@ -1,0 +1,170 @@
+//! Binds an event to payment accounts, and counts the payments that depend on an account.
+
+use std::collections::BTreeMap;
+
+use futures::FutureExt as _;
+use futures::future::BoxFuture;
+use onsale_admin::LocalNode;
+use onsale_admin::routes::{Call, Routes};
+use onsale_api::call::{Answer, Caller};
+use onsale_api::operations::money::payment_accounts::{
+    AccountRemoval, AccountUsage, BindEventAccounts, EventAccounts, GetEventAccounts,
+};
+use onsale_api::problem::Problem;
+use onsale_api::requests::BindAccounts;
+use onsale_core::ids::SaleId;
+use onsale_core::orders::ChargeDisposition;
+use onsale_domain::Sale;
+use onsale_log::v1::map_change::Change;
+use onsale_log::v1::{BindPaymentAccounts, PutPaymentAccount};
+
+use super::is_operator;
+use crate::MoneyAdmin;
+use crate::till::events::read;
+
+pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
+    routes.add(MoneyAdmin::get_event_accounts);
+    routes.add(MoneyAdmin::bind_event_accounts);
+}
+
+async fn show(admin: &MoneyAdmin, event_id: u64, caller: &Caller) -> Answer<EventAccounts> {
+    // `|_| false` leaves an archived event unread.
+    let usage = read(&admin.node, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
+    // An account is deleted, or its fee changed, only after this has run for its events.
+    if usage.is_empty() {
+        admin.record_earlier_holders(event_id).await?;
+    } else {
+        admin.record_holders(event_id).await?;
+    }
+    let organiser = admin.node.event_entry(event_id)?.organiser;
+    let accounts = admin.node.providers().of_event(SaleId(event_id));
+    Ok(EventAccounts {
+        accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
+        is_bound: admin.node.map().payment_bindings.contains_key(&event_id),
+        available: available(&admin.node, event_id, &organiser, caller),
+        organiser,
+        usage,
+    })
+}
+
+pub fn bind<'a>(
+    node: &'a LocalNode,
+    event_id: u64,
+    request: BindAccounts,
+    caller: &'a Caller,
+) -> BoxFuture<'a, Answer<()>> {
+    Box::pin(async move {
+        let organiser = node.event_entry(event_id)?.organiser;
+        let allowed = available(node, event_id, &organiser, caller);
+        let mut names: Vec<String> = Vec::new();
+        for input in &request.accounts {
+            let name = allowed.iter().find(|name| name.eq_ignore_ascii_case(input.trim())).ok_or_else(|| {
+                Problem::bad_request(format!(
+                    "accounts: must be active accounts of the event's organiser: [{}]",
+                    allowed.join(", ")
+                ))
+            })?;
+            if !names.contains(name) {
+                names.push(name.clone());
+            }
+        }
+        let change = Change::BindPaymentAccounts(BindPaymentAccounts { sale_id: event_id, names });
+        node.change_for_organiser(&organiser, change).await
+    })
+}
+
+/// Returns the accounts that the caller may bind. If the organiser has accounts of its own, only an operator can add a
+/// shared one, because that would avoid the platform's fee.
+fn available(node: &LocalNode, event_id: u64, organiser: &str, caller: &Caller) -> Vec<String> {
+    let map = node.map();
+    let defaults = node.providers().defaults(&map, organiser);
+    let bound = map.payment_bindings.get(&event_id);
+    let allowed = node.providers().allowed(&map, organiser, true);
+    let all = allowed.into_iter().map(str::to_owned);
+    all.filter(|name| {
+        is_operator(caller) || defaults.contains(&name.as_str()) || bound.is_some_and(|it| it.contains(name))
+    })
+    .collect()
+}
+
+/// Returns an account's usage in each event that has used it, and the events that could not be asked.
+pub(super) async fn usage_by_event(
+    admin: &MoneyAdmin,
+    call: &Call,
+    account: &PutPaymentAccount,
+) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
+    let map = admin.node.map();
+    let events: Vec<_> = map
+        .sales
+        .values()
+        .filter(|it| it.state != onsale_map::SaleState::Reserved)
+        .filter(|it| it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id))
+        .cloned()
+        .collect();
+    let (results, unavailable) = admin
+        .query_each_event(call, &events, "payment-accounts", |event_id| show(admin, event_id, &call.caller).boxed())
+        .await?;
+    let usages = results.into_iter().filter_map(|mut it| it.usage.remove(&account.name));
+    Ok((usages.collect(), unavailable.iter().map(|it| it.event_id).collect()))
+}
+
+/// Adds up what still depends on an account, in all events that could have used it.
+pub(super) async fn usage(
+    admin: &MoneyAdmin,
+    call: &Call,
+    account: &PutPaymentAccount,
+) -> Result<AccountRemoval, Problem> {
+    let (usages, unavailable_events) = usage_by_event(admin, call, account).await?;
+    let map = admin.node.map();
+    // The map holds the unmatched payments for events that no longer exist.
+    let unmatched_payments = map.unmatched_payments.keys();
+    let unmatched = unmatched_payments.filter(|id| id.provider == account.name).count() as u64;
+    Ok(AccountRemoval {
+        is_deleted: false,
+        is_last_account: false,
+        unfinished_payments: unmatched + usages.iter().map(|it| it.unfinished_payments).sum::<u64>(),
+        paid_orders: usages.iter().map(|it| it.paid_orders).sum(),
+        unavailable_events,
+    })
+}
+
+fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
+    let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
+    for payment in (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index)) {
+        if payment.is_open {
+            let name = payment.provider.as_str().to_owned();
+            usage.entry(name).or_default().unfinished_payments += 1;
+        }
+        // A charge counts for the provider that collected it, which may differ from the payment's current one.
+        for charge in &payment.charges {
+            let usage = usage.entry(payment.provider_of(charge).as_str().to_owned()).or_default();
+            if !sale.rules().test_mode {
+                usage.latest_charge = Some(String::from_utf8_lossy(charge.reference.as_bytes()).into_owned());
+            }
+            if charge.owed() > 0 || charge.disposition == ChargeDisposition::Unmatched {
+                usage.unfinished_payments += 1;
+            } else if charge.disposition == ChargeDisposition::Pays && charge.refunded() < charge.money.amount {
+                usage.paid_orders += 1;
+            }
+        }
+    }
+    usage
+}
+
+impl MoneyAdmin {
+    async fn get_event_accounts(
+        &self,
+        call: &Call,
+        GetEventAccounts { event_id }: GetEventAccounts,
+    ) -> Answer<EventAccounts> {
+        show(self, event_id, &call.caller).await
+    }
+
+    async fn bind_event_accounts(
+        &self,
+        call: &Call,
+        BindEventAccounts { event_id, body }: BindEventAccounts,
+    ) -> Answer<()> {
+        bind(&self.node, event_id, body, &call.caller).await
+    }
+}

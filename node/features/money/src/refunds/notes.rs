@@ -1,0 +1,81 @@
+//! Stores the reasons that staff give for refunds and exchanges. A reason can name a person, so it is encrypted like
+//! contact details.
+
+use std::sync::Arc;
+
+use onsale_admin::LocalNode;
+use onsale_admin::commands::{retry_with_same_key, step};
+use onsale_admin::routes::{Call, Routes};
+use onsale_api::call::Answer;
+use onsale_api::operations::money::after_sale::SetReversalNote;
+use onsale_api::privacy::Person;
+use onsale_api::requests::{self, Note};
+use onsale_api::responses::Applied;
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_domain::command::Service;
+use onsale_domain::orders::vault::Envelope;
+
+use crate::MoneyAdmin;
+
+pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
+    routes.add(MoneyAdmin::set_reversal_note);
+}
+
+/// Returns `None` for an empty note.
+pub async fn encrypt(node: &LocalNode, event_id: u64, note: &str) -> Answer<Option<Arc<Envelope>>> {
+    let person = Person { note: note.trim().into(), ..Person::default() };
+    if person.note.is_empty() {
+        return Ok(None);
+    }
+    // A staff note belongs to no partner, which ID 0 stands for.
+    node.encrypt_person(event_id, PartnerId(0), &person).await.map(Some)
+}
+
+impl MoneyAdmin {
+    /// Replaces or removes the note of the order's refund at `index`, and has every node purge the old text from disk.
+    async fn set_reversal_note(
+        &self,
+        call: &Call,
+        SetReversalNote { event_id, order_id: order, index, body: Note { note } }: SetReversalNote,
+    ) -> Answer<Applied> {
+        let key = call.key;
+        let node = &*self.node;
+        requests::validate_text("note", &note, false)?;
+        let note = encrypt(node, event_id, &note).await?;
+        let index = Some(index);
+        let command = Service::NoteReversal { order, index, note };
+        let applied = node.run_service(event_id, key, command).await?;
+        // An erasure of no entries only triggers the purge.
+        let purge = Service::EraseEnvelopes { numbers: Vec::new() };
+        node.run_service(event_id, IdempotencyKey(0), purge).await.map_err(retry_with_same_key(key))?;
+        Ok(applied)
+    }
+}
+
+/// Makes a refund whose command has no note, and then stores its reason. The refund stands even if that fails.
+pub async fn refund_with_note(
+    node: &LocalNode,
+    (event_id, order): (u64, OrderId),
+    key: IdempotencyKey,
+    reason: &str,
+    refund: impl Future<Output = Answer<Applied>>,
+) -> Answer<Applied> {
+    // Only the event's leader can encrypt the note.
+    node.leading_replica(event_id)?;
+    let note = encrypt(node, event_id, reason).await.ok();
+    let mut applied = refund.await?;
+    let is_stored = match note {
+        Some(note) => {
+            let command = Service::NoteReversal { order, index: None, note };
+            // The note needs an idempotency key of its own, which is derived from the refund's.
+            let stored = node.run_service(event_id, step(key, 1), command).await;
+            stored.is_ok()
+        }
+        None => false,
+    };
+    if !is_stored {
+        let warning = "the refund was made, but its reason was not stored";
+        applied.warnings.push(warning.into());
+    }
+    Ok(applied)
+}

@@ -1,0 +1,86 @@
+//! Lists the settings that are unsafe, each with the request that fixes it, and records the choice of one.
+//!
+//! `events` has the rows of an event, `access` those of keys and sign-in, `backup` those of the backup, and
+//! `configuration` those of the node's file.
+
+mod access;
+mod backup;
+mod configuration;
+mod events;
+
+use onsale_admin::routes::{Call, Routes};
+use onsale_api::call::{Answer, Caller};
+use onsale_api::operations::platform::safety::{ListUnsafeEventSettings, ListUnsafeSettings};
+use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
+use onsale_auth::role::Right;
+use onsale_units::message;
+
+use crate::PlatformAdmin;
+
+pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
+    routes.add(PlatformAdmin::list_unsafe_settings);
+    routes.add(PlatformAdmin::list_unsafe_event_settings);
+    access::routes(routes);
+}
+
+impl PlatformAdmin {
+    /// Lists what the caller may fix. Finished events are left out.
+    async fn list_unsafe_settings(&self, call: &Call, _: ListUnsafeSettings) -> Answer<UnsafeSettings> {
+        let caller = &call.caller;
+        let mut found = UnsafeSettings::default();
+        found.settings.extend(self.unsafe_access_settings(caller));
+        let settings = &self.node.parts.settings;
+        // A trial on loopback has no outside users.
+        if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) && !settings.has_local_console {
+            found.settings.extend(configuration::unsafe_settings(&settings.allow_private, &settings.destinations));
+        }
+        if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) {
+            found.settings.extend(Box::pin(self.unsafe_backup_settings()).await);
+            found.settings.extend(self.migration_copies().into_iter().map(|(node, path)| UnsafeSetting {
+                kind: "migration_copy".to_owned(),
+                event_id: None,
+                subject: format!("node {node}: {path}"),
+                risk: message!("unsafe.copy"),
+                remedy: message!("unsafe.copy_fix"),
+                fix: None,
+            }));
+        }
+        if caller.role.may(Right::Refund) {
+            found.settings.extend(self.unsafe_payment_accounts(caller));
+        }
+        if caller.role.may(Right::ManageEvents) {
+            for event in self.node.select_events(caller, |index, own| Vec::from_iter(index.current(own))) {
+                match self.unsafe_event_settings(event.sale_id).await {
+                    Ok(settings) => found.settings.extend(settings),
+                    Err(_) => found.events_elsewhere.push(event.sale_id),
+                }
+            }
+        }
+        Ok(found)
+    }
+
+    async fn list_unsafe_event_settings(
+        &self,
+        _: &Call,
+        ListUnsafeEventSettings { event_id }: ListUnsafeEventSettings,
+    ) -> Answer<UnsafeSettings> {
+        Ok(UnsafeSettings { settings: self.unsafe_event_settings(event_id).await?, events_elsewhere: Vec::new() })
+    }
+
+    fn unsafe_payment_accounts(&self, caller: &Caller) -> Vec<UnsafeSetting> {
+        let (map, mut providers) = (self.node.map(), self.node.providers().all());
+        providers.retain(|provider| {
+            let stored = map.payment_accounts.get(provider.name.as_str());
+            stored.map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
+                && provider.live_account().is_some_and(|it| it.misses_refund_notices())
+        });
+        Vec::from_iter(providers.iter().map(|provider| UnsafeSetting {
+            kind: "no_refund_notices".to_owned(),
+            event_id: None,
+            subject: provider.name.as_str().to_owned(),
+            risk: message!("unsafe.v2_key"),
+            remedy: message!("unsafe.v2_key_fix"),
+            fix: None,
+        }))
+    }
+}

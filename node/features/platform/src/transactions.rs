@@ -1,0 +1,131 @@
+//! Lists the work that is pending between actors, starts the resolver, and dismisses what it has reported.
+
+use std::time::Duration;
+
+use futures::StreamExt as _;
+use onsale_admin::routes::{Call, Routes};
+use onsale_api::call::Answer;
+use onsale_api::operation::Operation as _;
+use onsale_api::operations::platform::transactions::{DismissDiscrepancy, ListTransactions, StartResolver};
+use onsale_api::problem::Problem;
+use onsale_api::transactions::{DiscrepancyView, ITEMS_MAX, PendingWork, ResolverStarted, TransactionList};
+use onsale_core::ids::{IdempotencyKey, SaleId};
+use onsale_domain::Sale;
+use onsale_domain::command::Service;
+use onsale_engine::archive::ArchiveSummary;
+use tokio::time::{sleep, timeout};
+
+use crate::PlatformAdmin;
+
+const PEER_TIMEOUT: Duration = Duration::from_secs(5);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+/// Leaves time to answer before the request times out.
+const START_TIMEOUT: Duration = Duration::from_secs(25);
+const CONCURRENT_COMMANDS: usize = 64;
+
+pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
+    routes.add(PlatformAdmin::list_transactions);
+    routes.add(PlatformAdmin::resolve_transactions);
+    routes.add(PlatformAdmin::dismiss_discrepancy);
+}
+
+impl PlatformAdmin {
+    /// Reads this node's replicas, which may lag slightly. It needs no leader, because a missing one may be the problem.
+    /// The other nodes are asked about the rest.
+    async fn list_transactions(&self, call: &Call, _: ListTransactions) -> Answer<TransactionList> {
+        let mut list = TransactionList::default();
+        for actor in self.created_actors() {
+            if let Some(found) = self.read_transactions(SaleId(actor)).await {
+                list.pending.extend(found.pending);
+                list.discrepancies.extend(found.discrepancies);
+                list.keep_oldest();
+            } else {
+                list.unreachable_actors.insert(actor);
+            }
+        }
+        if !call.is_forwarded && !list.unreachable_actors.is_empty() {
+            for (_, other) in self.ask_other_nodes(call, ListTransactions::PATH, PEER_TIMEOUT).await {
+                if let Some(other) = other {
+                    list.complete_with(other);
+                }
+            }
+        }
+        Ok(list)
+    }
+
+    /// Returns whether all readable actors have run the resolver since the last takeover, and wait for no peer.
+    pub(crate) async fn has_resolved(&self) -> bool {
+        let term = self.node.map().fencing.term;
+        for actor in self.created_actors() {
+            let Some(replica) = self.node.router().assigned_actor(SaleId(actor)) else {
+                continue;
+            };
+            let read =
+                move |sale: &Sale, now_ms| sale.due_resolution(term, now_ms).is_none() && sale.protocol().is_idle();
+            let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(true));
+            if matches!(timeout(READ_TIMEOUT, found).await, Ok(Ok(false))) {
+                return false;
+            }
+        }
+        true
+    }
+
+    async fn read_transactions(&self, actor: SaleId) -> Option<TransactionList> {
+        let read = move |sale: &Sale, now_ms| {
+            let pending = sale.pending_work(actor).take(ITEMS_MAX);
+            let found = sale.protocol().discrepancies.iter().take(ITEMS_MAX);
+            TransactionList {
+                pending: pending.map(|it| PendingWork::new(actor, &it, now_ms)).collect(),
+                discrepancies: found.map(|it| DiscrepancyView::new(actor, sale, it, now_ms)).collect(),
+                ..TransactionList::default()
+            }
+        };
+        let replica = self.node.router().assigned_actor(actor)?;
+        // A sale that has anything to list is not archived.
+        let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(TransactionList::default()));
+        timeout(READ_TIMEOUT, found).await.ok()?.ok()
+    }
+
+    async fn resolve_transactions(&self, _: &Call, StartResolver { query }: StartResolver) -> Answer<ResolverStarted> {
+        self.start_resolver(query.actor_id).await
+    }
+
+    /// Starts the resolver in one actor, or in all. Their leaders carry it out.
+    pub(crate) async fn start_resolver(&self, only: Option<u64>) -> Answer<ResolverStarted> {
+        let mut actors = self.created_actors();
+        if let Some(only) = only {
+            actors.retain(|actor| *actor == only);
+            actors.first().ok_or_else(|| Problem::unknown_event(only))?;
+        }
+        let mut result = ResolverStarted { actors: 0, unreachable_actors: actors.iter().copied().collect() };
+        let epoch = self.node.now_ms();
+        let start = |id: u64| async move {
+            let resolve = Service::Resolve { epoch, since_ms: 0 };
+            let outcome = self.node.run_for_actor(id, IdempotencyKey(0), resolve).await;
+            outcome.is_ok().then_some(id)
+        };
+        let started = futures::stream::iter(actors).map(start).buffer_unordered(CONCURRENT_COMMANDS);
+        let started: Vec<Option<u64>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
+        for actor in started.into_iter().flatten() {
+            result.actors += 1;
+            result.unreachable_actors.remove(&actor);
+        }
+        Ok(result)
+    }
+
+    async fn dismiss_discrepancy(
+        &self,
+        call: &Call,
+        DismissDiscrepancy { discrepancy_id }: DismissDiscrepancy,
+    ) -> Answer<()> {
+        let (actor, serial) = DiscrepancyView::parse_id(&discrepancy_id)?;
+        let dismiss = Service::DismissDiscrepancy { serial };
+        self.node.run_for_actor(actor, call.key, dismiss).await.map(drop)
+    }
+
+    fn created_actors(&self) -> Vec<u64> {
+        let map = self.node.map();
+        let created = map.actors().filter(|it| it.state != onsale_map::SaleState::Reserved);
+        created.map(|it| it.sale_id).collect()
+    }
+}

@@ -1,0 +1,62 @@
+//! Reads the facts about an event that head every report.
+
+use std::sync::Arc;
+
+use onsale_actors::SaleHandle;
+use onsale_api::call::{Answer, Refusal};
+use onsale_api::table::Provenance;
+use onsale_api::text::time_text;
+use onsale_reports::EventFacts;
+
+use crate::LocalNode;
+
+/// The number of orders in one read.
+pub const PAGE_SIZE: u32 = 500;
+
+impl LocalNode {
+    pub fn report_header(&self, report: &str, event: Option<&EventFacts>) -> Provenance {
+        let start = event.and_then(EventFacts::start);
+        Provenance {
+            report: report.into(),
+            event: event.map(|event| event.name.clone()).unwrap_or_default(),
+            zone: event.map(|it| it.zone.name().into()).unwrap_or_default(),
+            starts_at: start.map(|start| start.to_string()).unwrap_or_default(),
+            revision: event.map(|event| event.revision),
+            made_at: time_text(self.now_ms()),
+            ..Provenance::default()
+        }
+    }
+
+    /// Returns an event's facts without its seating plan, which is costly to unpack.
+    pub async fn event_facts(&self, event_id: u64) -> Answer<(SaleHandle, EventFacts)> {
+        let replica = self.replica(event_id)?;
+        let entry = self.event_entry(event_id)?;
+        let map = self.map();
+        let partners = map.partners.values();
+        let partner_names = partners.map(|it| (it.id, it.name.clone())).collect();
+        let facts = EventFacts {
+            event_id,
+            name: entry.name,
+            starts_at_ms: entry.starts_at_ms,
+            zone: self.zone(event_id),
+            partners: Arc::new(partner_names),
+            ..EventFacts::default()
+        };
+        let event = self.read(&replica, |sale, _| facts.with_sale(sale)).await?;
+        Ok((replica, event))
+    }
+
+    /// Returns `None` for an event that only another node can read.
+    pub async fn local_event_facts(&self, event_id: u64) -> Answer<Option<(SaleHandle, EventFacts)>> {
+        match self.event_facts(event_id).await {
+            Err(Refusal::Elsewhere { .. }) => Ok(None),
+            Err(Refusal::Problem(problem)) if problem.reason == "NO_LEADER" => Ok(None),
+            read => read.map(Some),
+        }
+    }
+
+    pub async fn with_plan(&self, replica: &SaleHandle, event: EventFacts) -> Answer<EventFacts> {
+        let map = self.seat_names(replica).await?;
+        Ok(EventFacts { map, ..event })
+    }
+}

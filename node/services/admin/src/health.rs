@@ -1,0 +1,35 @@
+//! Answers health checks.
+
+use onsale_api::call::Health;
+use onsale_api::responses::ClockState;
+
+use crate::LocalNode;
+
+impl LocalNode {
+    pub fn health(&self) -> Health {
+        let cluster = &self.parts.cluster;
+        Health {
+            node_id: cluster.node_id(),
+            is_ready: !*self.parts.leaving.borrow()
+                && cluster.ready()
+                && cluster.has_copied_uploads()
+                && !self.awaits_clock()
+                && !self.is_recovering_by_itself(),
+            stranger: (cluster.exclusion().map(|it| it.to_string())).or(cluster.sales_stop().map(|it| it.to_string())),
+            stopped_groups: cluster.stopped_groups(),
+            disputed_groups: cluster.disputed_groups(),
+        }
+    }
+
+    /// Returns whether a single server has yet to compare its clock with its log. Until then it refuses sessions.
+    pub(crate) fn awaits_clock(&self) -> bool {
+        self.clock_state() == ClockState::Starting && self.map().nodes.len() == 1
+    }
+
+    /// Returns whether a recovery is under way and needs nobody. One that waits for a person leaves the node ready, so
+    /// that the console can be reached.
+    pub fn is_recovering_by_itself(&self) -> bool {
+        let map = self.map();
+        map.is_recovering() && map.recovery.as_ref().is_some_and(|it| it.obstacle.is_empty())
+    }
+}
