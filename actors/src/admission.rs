@@ -8,7 +8,7 @@ mod payments;
 
 use std::num::NonZeroU32;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use governor::middleware::NoOpMiddleware;
@@ -17,6 +17,7 @@ use governor::{Quota, RateLimiter};
 use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId};
 use onsale_core::waiting_room::pace::{AdmissionPacer, LoadSample};
 use onsale_domain::command::{Command, Request};
+use onsale_units::lock;
 use ractor::{Actor, ActorCell, ActorProcessingErr, ActorRef, ActorStatus, SpawnErr};
 use tokio::time::{Instant, interval};
 
@@ -108,7 +109,7 @@ impl AdmissionRates {
     }
 
     fn tick_counter(&self) -> MutexGuard<'_, Arc<AtomicU64>> {
-        self.ticks_due.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.ticks_due)
     }
 
     fn publish_pace(&self, pace: &AdmissionPacer, is_halted: bool) {
@@ -259,7 +260,7 @@ fn is_alive(admission: &ActorRef<Tick>) -> bool {
 impl State {
     /// Decides how many visitors to admit in this tick, publishes the rates, and proposes the admission.
     async fn admit(&mut self, sample: RoomSample) {
-        let RoomSample { room, recent_rate, let_in_lately: recently_admitted, plan, passed: load } = sample;
+        let RoomSample { room, recent_rate, recently_admitted, plan, load } = sample;
         // The lower of the operator's limit and the payment providers' limit applies.
         let mut ceilings = plan.ceilings;
         let provider_limit = self.payments.per_minute(&self.sale, &room).await;

@@ -3,17 +3,18 @@
 
 use std::any::Any;
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
 
 use onsale_cluster::changed_ids::ChangedIds;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
+use onsale_units::lock;
 
 pub trait Archive: std::fmt::Debug + Send + Sync {
     /// Stores the bytes until the returned value is dropped. Blocks.
     fn put(&self, bytes: Vec<u8>) -> io::Result<Box<dyn ArchivedBytes>>;
 
-    /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_note`.
+    /// Summarises a sale for periodic scans, so that they need not load it. See `SaleHandle::read_or_cached`.
     fn note(&self, sale: &Sale, now_ms: u64) -> CachedSummary;
 
     /// Like `note`, with the sale's ID and its encoded seating plan.
@@ -43,6 +44,6 @@ pub(crate) struct ChangedSales(Arc<Mutex<ChangedIds>>);
 
 impl ChangedSales {
     pub fn lock(&self) -> MutexGuard<'_, ChangedIds> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }

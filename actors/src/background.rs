@@ -2,6 +2,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use futures::future::BoxFuture;
 use onsale_cluster::components::WorkerSpawner;
 use tokio::sync::{Mutex, oneshot};
 
@@ -14,8 +15,9 @@ pub(crate) struct Background {
 
 impl Background {
     pub fn run(&self, name: &str, work: impl Future<Output = ()> + Send + 'static) {
+        let work: BoxFuture<'static, ()> = Box::pin(work);
         match self.lanes.get() {
-            Some(lanes) => lanes.run(name, Box::pin(work)),
+            Some(lanes) => lanes.run(name, work),
             None => drop(tokio::spawn(work)),
         }
     }
@@ -32,7 +34,7 @@ impl Background {
         result.await.ok()
     }
 
-    /// Like `work`, but runs one job at a time on this node. A job is skipped if its caller gives up while it waits.
+    /// Like `run_blocking`, but runs one job at a time on this node. A job is skipped if its caller gives up while it waits.
     pub(crate) async fn run_blocking_serially<T: Send + 'static>(
         &self,
         name: &str,

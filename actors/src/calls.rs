@@ -1,8 +1,9 @@
 //! Batches of calls to a sale, and the channels that return their answers.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
+use onsale_units::lock;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, timeout_at};
 
@@ -100,9 +101,8 @@ struct ReplySender(Mutex<Option<oneshot::Sender<DetailedAnswer>>>);
 
 impl AnswerReceiver for ReplySender {
     fn answer(&self, packed: Bytes, _count: u32) {
-        let sender = self.0.lock().unwrap_or_else(PoisonError::into_inner).take();
-        let answer = answer::decode(&packed).next();
-        let answer = answer.map_or((Answer::Unknown, None), |(_, it, detail)| (it, detail));
+        let sender = lock(&self.0).take();
+        let answer = answer::decode(&packed).next().map_or((Answer::Unknown, None), |(_, it, detail)| (it, detail));
         if let Some(sender) = sender {
             // The caller may have given up.
             let _ = sender.send(answer);

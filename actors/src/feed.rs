@@ -2,10 +2,11 @@
 //! changes are dropped, and the reader gets a gap marker and reloads that sale.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use onsale_core::change::{Change, Fact};
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore, mpsc};
 
 #[derive(Clone, Debug)]
@@ -41,7 +42,7 @@ pub struct DroppedHoldEndings(Arc<Mutex<VecDeque<Fact>>>);
 
 impl DroppedHoldEndings {
     pub fn keep(&self, changes: &[Change]) {
-        let mut facts = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut facts = lock(&self.0);
         for Change { fact, .. } in changes {
             if matches!(fact, Fact::HoldReleased { .. } | Fact::HoldExpired { .. } | Fact::OrderPlaced { .. }) {
                 if facts.len() == MISSED_MAX {
@@ -53,7 +54,7 @@ impl DroppedHoldEndings {
     }
 
     pub fn take(&self) -> VecDeque<Fact> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut lock(&self.0))
     }
 }
 

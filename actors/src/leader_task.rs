@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
 
+use futures::FutureExt as _;
 use onsale_domain::Sale;
 use ractor::{ActorCell, SpawnErr};
 
@@ -40,25 +41,18 @@ impl LeaderTask {
     }
 
     async fn spawn(self, sale: SaleHandle, context: &SaleContext, supervisor: ActorCell) -> Result<(), SpawnErr> {
-        match self {
+        let work = match self {
             LeaderTask::Admission => {
                 let (clock, metrics) = (Arc::clone(&context.clock), Arc::clone(&context.metrics));
                 let (halt, providers) = (context.halt_switch.clone(), Arc::clone(&context.providers));
                 return admission::spawn(sale, clock, metrics, halt, providers, supervisor).await;
             }
-            LeaderTask::Errands => {
-                tokio::spawn(outbox_worker::run(sale, Arc::clone(&context.destinations)));
-            }
-            LeaderTask::Payments => {
-                tokio::spawn(payment_worker::run(sale, Arc::clone(&context.providers)));
-            }
-            LeaderTask::Series => {
-                tokio::spawn(series_worker::run(sale, Arc::clone(&context.series_editor)));
-            }
-            LeaderTask::Relay => {
-                tokio::spawn(relay::run(sale, Arc::clone(&context.events)));
-            }
-        }
+            LeaderTask::Errands => outbox_worker::run(sale, Arc::clone(&context.destinations)).boxed(),
+            LeaderTask::Payments => payment_worker::run(sale, Arc::clone(&context.providers)).boxed(),
+            LeaderTask::Series => series_worker::run(sale, Arc::clone(&context.series_editor)).boxed(),
+            LeaderTask::Relay => relay::run(sale, Arc::clone(&context.events)).boxed(),
+        };
+        tokio::spawn(work);
         Ok(())
     }
 }

@@ -34,7 +34,6 @@ pub mod codec;
 pub mod config;
 pub mod faults;
 pub mod feed;
-pub mod import_worker;
 mod leader_task;
 mod mailbox;
 pub mod metrics;

@@ -15,10 +15,11 @@
 use std::collections::VecDeque;
 use std::future::poll_fn;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Mutex, MutexGuard, OnceLock};
 use std::task::Poll;
 
 use futures::task::AtomicWaker;
+use onsale_units::lock;
 use ractor::ActorRef;
 use tokio::sync::Notify;
 
@@ -297,7 +298,7 @@ impl<M, N> Mailbox<M, N> {
     }
 
     fn lock(&self) -> MutexGuard<'_, Queues<M, N>> {
-        self.queues.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.queues)
     }
 }
 

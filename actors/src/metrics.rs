@@ -4,6 +4,7 @@ use std::array;
 use std::sync::OnceLock;
 use std::time::Duration;
 
+use onsale_cluster::metrics::register;
 use onsale_core::change::{Change, Fact, SeatState};
 use onsale_core::outcome::Outcome;
 use onsale_core::rejection::Rejection;
@@ -59,16 +60,10 @@ struct SizeCounters {
 
 impl SaleMetrics {
     pub fn new(registry: &Registry) -> Result<SaleMetrics, prometheus::Error> {
-        let counter = |name: &str, help: &str| -> Result<IntCounter, prometheus::Error> {
-            let counter = IntCounter::new(name, help)?;
-            registry.register(Box::new(counter.clone()))?;
-            Ok(counter)
-        };
+        let counter = |name: &str, help: &str| register(registry, IntCounter::new(name, help)?);
+        let gauge = |name: &str, help: &str| register(registry, IntGauge::new(name, help)?);
         let histogram = |name: &str, help: &str, buckets: Vec<f64>| {
-            let options = HistogramOpts::new(name, help).buckets(buckets);
-            let histogram = Histogram::with_opts(options)?;
-            registry.register(Box::new(histogram.clone()))?;
-            Result::<_, prometheus::Error>::Ok(histogram)
+            register(registry, Histogram::with_opts(HistogramOpts::new(name, help).buckets(buckets))?)
         };
         let batch_commands = histogram(
             "onsale_sale_batch_commands",
@@ -87,11 +82,6 @@ impl SaleMetrics {
              decision, in seconds.",
             ADMISSION_SECONDS.to_vec(),
         )?;
-        let gauge = |name: &str, help: &str| -> Result<IntGauge, prometheus::Error> {
-            let gauge = IntGauge::new(name, help)?;
-            registry.register(Box::new(gauge.clone()))?;
-            Ok(gauge)
-        };
         Ok(SaleMetrics {
             commands: counter("onsale_sale_commands_total", "Commands applied on this node's replicas.")?,
             done: counter("onsale_sale_done_total", "Applied commands that succeeded.")?,
@@ -215,13 +205,11 @@ impl SaleMetrics {
 }
 
 fn register_by_size(registry: &Registry) -> Result<[SizeCounters; 3], prometheus::Error> {
-    let register = |name: &str, help: &str, labels: &[&str]| {
-        let counters = IntCounterVec::new(Opts::new(name, help), labels)?;
-        registry.register(Box::new(counters.clone()))?;
-        Result::<_, prometheus::Error>::Ok(counters)
+    let labelled = |name: &str, help: &str, labels: &[&str]| {
+        register(registry, IntCounterVec::new(Opts::new(name, help), labels)?)
     };
-    let by_size = |name: &str, help: &str| register(name, help, &["size"]);
-    let refusals = register(
+    let by_size = |name: &str, help: &str| labelled(name, help, &["size"]);
+    let refusals = labelled(
         "onsale_sale_refusals_total",
         "Calls rejected by sales this node leads, by the reason reported to callers.",
         &["size", "reason"],

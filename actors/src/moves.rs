@@ -20,7 +20,7 @@ mod relist;
 mod step;
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -33,6 +33,7 @@ use onsale_log::v1::map_change::Change;
 use onsale_log::v1::move_step::Step;
 use onsale_log::v1::{ExtendTrail, MoveStep};
 use onsale_map::{GroupId, Map};
+use onsale_units::lock;
 pub use relist::RelistFailure;
 use tokio::time::{sleep, timeout};
 
@@ -106,7 +107,7 @@ impl Mover {
     }
 
     fn try_lock(self: &Arc<Self>, group: GroupId, sale: SaleId) -> Option<MoveGuard> {
-        let mut busy = self.busy.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut busy = lock(&self.busy);
         busy.insert((group, sale)).then(|| MoveGuard { mover: Arc::clone(self), group, sale })
     }
 }
@@ -120,9 +121,7 @@ struct MoveGuard {
 
 impl Drop for MoveGuard {
     fn drop(&mut self) {
-        let busy = self.mover.busy.lock();
-        let mut busy = busy.unwrap_or_else(PoisonError::into_inner);
-        busy.remove(&(self.group, self.sale));
+        lock(&self.mover.busy).remove(&(self.group, self.sale));
     }
 }
 
@@ -136,9 +135,7 @@ impl MoveGuard {
 
     /// Proposes a step in the guard's own group. Returns `None` unless this node leads it.
     async fn local_step(&self, number: u32, step: Step) -> Option<TakeStepResponse> {
-        let step = MoveStep { number, step: Some(step) };
-        let sales = &self.mover.sales;
-        sales.take_step(self.group, self.sale, step).await
+        self.mover.sales.take_step(self.group, self.sale, MoveStep { number, step: Some(step) }).await
     }
 
     /// Proposes a step in another group. It retries until that group responds, so the caller must set a timeout.

@@ -86,8 +86,7 @@ impl NameNormaliser {
         {
             let stops = Names::new(&line.stops);
             let stop = |name: ShortString| {
-                let found = stops.find(name.as_str());
-                found.and_then(|at| ShortString::new(&line.stops[at])).unwrap_or(name)
+                stops.find(name.as_str()).and_then(|at| ShortString::new(&line.stops[at])).unwrap_or(name)
             };
             resolved.get_or_insert_with(copy).trip = Some((stop(trip.0), stop(trip.1)));
         }
@@ -220,8 +219,7 @@ pub fn group_name(sale: &Sale, partner: PartnerId, typed: &str) -> Option<String
     // The same name can have several Unicode encodings, such as `é` or `e` with a combining accent. Prefer a form under
     // which the group exists, and otherwise use the first lookup key.
     let (encodings, keys) = (text::normal_forms(typed), text::keys(typed));
-    let mut names = encodings.iter().chain(&keys);
-    let existing = names.find(|name| sale.group(partner, name, 0).is_some());
+    let existing = encodings.iter().chain(&keys).find(|name| sale.group(partner, name, 0).is_some());
     existing.or(keys.first()).filter(|name| name.len() <= TEXT_MAX).cloned()
 }
 

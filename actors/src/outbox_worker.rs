@@ -6,17 +6,18 @@
 //! so one that is down delays no other.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, MutexGuard, OnceLock};
 use std::time::Duration;
 
 use async_trait::async_trait;
-use onsale_domain::command::{Command, Service};
+use onsale_domain::command::Service;
 use onsale_domain::orders::outbox::OutboxCursor;
+use onsale_units::lock;
 use tokio::task::JoinHandle;
 use tokio::time::{Instant, sleep};
 
 use crate::leader_task::LeaderTask;
-pub use crate::payment_worker::propose_with_key;
+pub use crate::payment_worker::{propose, propose_with_key};
 use crate::sale::SaleHandle;
 
 /// The destinations that a node is configured with.
@@ -53,7 +54,7 @@ pub(crate) struct Deliveries {
 }
 
 fn deliveries(sale: &SaleHandle) -> MutexGuard<'_, Deliveries> {
-    sale.shared.leader_tasks.deliveries.lock().unwrap_or_else(PoisonError::into_inner)
+    lock(&sale.shared.leader_tasks.deliveries)
 }
 
 /// Allows new messages, unless leadership is about to move. Keep the result until they are recorded.
@@ -73,11 +74,6 @@ pub(crate) async fn pause(sales: Vec<SaleHandle>) {
             sleep(Duration::from_millis(10)).await;
         }
     }
-}
-
-/// Proposes a command as the sale's leader, and returns whether it was decided.
-pub async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
-    crate::payment_worker::propose(sale, command).await
 }
 
 /// Runs until the sale has nothing to deliver or sweep, or this replica no longer leads it.

@@ -220,7 +220,7 @@ async fn run_job(sale: SaleHandle, providers: ProvidersSlot, job: Job, level: u3
 }
 
 /// Proposes a command, and returns whether it was applied or rejected. If not, the work stays pending.
-pub(crate) async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
+pub async fn propose(sale: &SaleHandle, command: Command<'static>) -> bool {
     propose_with_key(sale, IdempotencyKey(0), command).await
 }
 

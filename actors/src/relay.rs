@@ -99,7 +99,7 @@ fn due_jobs(sale: &Sale, actor: SaleId, now_ms: u64, busy: &[Key], last: Key) ->
             Key::Import => Job::Import(Box::new(sale.import_command_due(now_ms)?)),
             Key::Seasons => Job::AdvanceSeasons,
             Key::Peer(peer) => {
-                Job::Deliver { batch: sale.next_batch(actor, peer), resolved_term: protocol.takeover_term }
+                Job::Deliver { batch: protocol.next_batch(actor, peer), resolved_term: protocol.takeover_term }
             }
             Key::Legacy(key) => Job::Legacy(Box::new(legacy::job(sale, key, now_ms)?)),
         };

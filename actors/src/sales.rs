@@ -11,7 +11,8 @@ mod supervisor;
 pub mod sweep;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, PoisonError, RwLock, Weak};
+use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
+use std::sync::{Arc, RwLock, Weak};
 
 pub(crate) use arrival::encode_head;
 use bytes::Bytes;
@@ -26,49 +27,49 @@ use onsale_core::venue::Venue;
 use onsale_log::v1 as log;
 use onsale_map::GroupId;
 use onsale_map::level::Level;
+use onsale_units::lock;
 use prost::Message as _;
 use ractor::{ActorCell, SpawnErr};
 pub use snapshot::encode_sale;
 use tokio::sync::{mpsc, oneshot};
-use tokio::time::Instant;
+use tokio::time::{Duration, Instant};
 
 use crate::background::Background;
 use crate::clock::Clock;
 use crate::codec::{rules, venue};
 use crate::config::Config;
 use crate::faults::Faults;
-use crate::feed::{DroppedHoldEndings, FeedItem, FeedSender};
+use crate::feed::{DroppedHoldEndings, FeedItem};
 use crate::leader_task::LeaderTasks;
 use crate::metrics::SaleMetrics;
 use crate::payment_worker::Providers;
 use crate::peak_load::{PeakLoad, PeakLoadDetector};
-use crate::sale::SaleHandle;
+use crate::sale::{ReadFailure, SaleContext, SaleHandle};
 
 /// How often the sales' timers are checked.
-const TICK: std::time::Duration = std::time::Duration::from_millis(25);
+const TICK: Duration = Duration::from_millis(25);
 /// The number of ticks between flushes of the log entries that followers have deferred.
 const FLUSH_TICKS: u32 = 4;
 /// The same under heavy load. It is longer, because a sale starts with cold caches each time it wakes.
 const PEAK_FLUSH_TICKS: u32 = 20;
 /// How long a creation waits for its group to reach the lowest served log level.
-const RAISE_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(5);
+const RAISE_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// The sales of a node.
 pub struct Sales {
-    context: crate::sale::SaleContext,
+    context: SaleContext,
     supervisor: ActorCell,
     registry: RwLock<registry::NodeRegistry>,
-    feed: FeedSender,
     /// The callers that wait for a creation that this node has proposed. The number of API calls bounds it.
     creating: std::sync::Mutex<BTreeMap<u64, oneshot::Sender<Result<(), CreateFailure>>>>,
-    next_creation: std::sync::atomic::AtomicU64,
+    next_creation: AtomicU64,
     /// The version of the log format that the cluster uses (its *log level*). This node raises the groups that it leads
     /// to that level.
     cluster_level: level::GroupLevel,
     /// The sales of a group below this level act as followers.
     served_level: level::GroupLevel,
     /// While it is set, all sales act as followers.
-    is_stopped: std::sync::atomic::AtomicBool,
+    is_stopped: AtomicBool,
     groups: std::sync::Mutex<Vec<Weak<GroupSales>>>,
     weights: tokio::sync::Mutex<budget::Weights>,
 }
@@ -111,12 +112,11 @@ impl Sales {
     ) -> Result<Arc<Sales>, SpawnErr> {
         let metrics = Arc::new(metrics);
         let supervisor = supervisor::spawn(Arc::clone(&metrics)).await?;
-        let feed = FeedSender::default();
-        let context = crate::sale::SaleContext {
+        let context = SaleContext {
             config: Arc::new(config),
-            clock: Arc::clone(&clock),
+            clock,
             metrics,
-            feed: feed.clone(),
+            feed: Default::default(),
             active: Default::default(),
             peak_load: PeakLoad::default(),
             halt_switch: Default::default(),
@@ -137,7 +137,6 @@ impl Sales {
             context,
             supervisor,
             registry: RwLock::default(),
-            feed,
             creating: Default::default(),
             next_creation: Default::default(),
             cluster_level: Default::default(),
@@ -256,13 +255,12 @@ impl Sales {
 
     /// Returns the machines of the groups that have a replica here.
     pub(crate) fn machines(&self) -> Vec<Arc<GroupSales>> {
-        let groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
+        let groups = lock(&self.groups);
         groups.iter().filter_map(Weak::upgrade).collect()
     }
 
     pub(crate) fn machine(&self, group: GroupId) -> Option<Arc<GroupSales>> {
-        let mut machines = self.machines().into_iter();
-        machines.rfind(|machine| machine.group() == group)
+        self.machines().into_iter().rfind(|machine| machine.group() == group)
     }
 
     /// Returns whether this node's replica of a group has any copy of a sale, even a fenced or partial one.
@@ -296,12 +294,12 @@ impl Sales {
 
     /// Subscribes to the changes of all sales. Returns `None` if there is already a subscriber.
     pub fn feed(&self) -> Option<mpsc::Receiver<FeedItem>> {
-        self.feed.subscribe()
+        self.context.feed.subscribe()
     }
 
     /// Returns the buffer of hold endings that were dropped from the feed.
     pub fn dropped_hold_endings(&self) -> DroppedHoldEndings {
-        self.feed.missed.clone()
+        self.context.feed.missed.clone()
     }
 
     /// Returns the switch that stops admission to all waiting rooms that this node leads.
@@ -357,7 +355,7 @@ impl Sales {
             }
             tokio::time::sleep(TICK).await;
         }
-        let proposal = self.next_creation.fetch_add(1, std::sync::atomic::Ordering::Relaxed);
+        let proposal = self.next_creation.fetch_add(1, Ordering::Relaxed);
         let entry = self.entry(sale, proposal, log::part::Body::CreateSale(create));
         let bytes = entry.len();
         let (done, created) = oneshot::channel();
@@ -402,9 +400,8 @@ impl Sales {
         group: GroupId,
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
-    ) -> Result<Vec<(SaleId, Arc<onsale_domain::sale::audit_log::AuditLog>)>, crate::sale::ReadFailure> {
-        let machine = self.machine(group);
-        let machine = machine.ok_or(crate::sale::ReadFailure::Stopped)?;
+    ) -> Result<Vec<(SaleId, Arc<onsale_domain::sale::audit_log::AuditLog>)>, ReadFailure> {
+        let machine = self.machine(group).ok_or(ReadFailure::Stopped)?;
         machine.audit_logs(scope, wanted).await
     }
 
@@ -422,7 +419,7 @@ impl Sales {
 
     /// Keeps calls, timers and leader tasks away from all sales, or lets them continue.
     pub async fn set_stopped(&self, is_stopped: bool) {
-        if self.is_stopped.swap(is_stopped, std::sync::atomic::Ordering::AcqRel) != is_stopped {
+        if self.is_stopped.swap(is_stopped, Ordering::AcqRel) != is_stopped {
             for machine in self.machines() {
                 machine.republish_term().await;
             }
@@ -442,7 +439,7 @@ impl Sales {
     /// Raises groups to the cluster's log level, and prunes those that have left this node.
     fn raise_groups(&self) {
         let cluster_level = self.cluster_level.get();
-        let mut groups = self.groups.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut groups = lock(&self.groups);
         groups.retain(|group| match group.upgrade() {
             Some(group) => {
                 group.raise_level(cluster_level);
@@ -502,9 +499,7 @@ pub struct SaleMachines(pub Arc<Sales>);
 impl Machines for SaleMachines {
     fn machine(&self, group: GroupId, handle: Arc<dyn Group>) -> Arc<dyn Machine> {
         let machine = Arc::new(GroupSales::new(group, handle, Arc::clone(&self.0)));
-        let mut groups = self.0.groups.lock().unwrap_or_else(PoisonError::into_inner);
-        groups.push(Arc::downgrade(&machine));
-        drop(groups);
+        lock(&self.0.groups).push(Arc::downgrade(&machine));
         machine
     }
 }
@@ -522,7 +517,7 @@ async fn propose(group: &dyn Group, entry: Bytes) -> ProposalOutcome {
 }
 
 /// Drives the timers, deferred messages and leader tasks of the active sales, until the node stops.
-async fn tick(sales: std::sync::Weak<Sales>, peak_load: PeakLoad) {
+async fn tick(sales: Weak<Sales>, peak_load: PeakLoad) {
     let mut detector = PeakLoadDetector::new(peak_load, Instant::now());
     let mut interval = tokio::time::interval(TICK);
     interval.set_missed_tick_behavior(tokio::time::MissedTickBehavior::Delay);

@@ -51,6 +51,7 @@ impl ClusterMetrics {
     pub fn new(registry: &Registry) -> prometheus::Result<Self> {
         let gauge = |name: &str, help: &str| register(registry, IntGaugeVec::new(Opts::new(name, help), GROUP)?);
         let counter = |name: &str, help: &str| register(registry, IntCounterVec::new(Opts::new(name, help), GROUP)?);
+        let node_gauge = |name: &str, help: &str| register(registry, IntGauge::new(name, help)?);
         let snapshot_seconds = |name: &str, help: &str| {
             let options = HistogramOpts::new(name, help).buckets(SNAPSHOT_SECONDS.to_vec());
             register(registry, Histogram::with_opts(options)?)
@@ -63,45 +64,32 @@ impl ClusterMetrics {
         let batch_sizes =
             HistogramOpts::new("onsale_raft_proposals_per_entry", "Proposals batched into one log entry.")
                 .buckets(prometheus::exponential_buckets(1.0, 2.0, 9)?);
-        let silent_peers =
-            IntGauge::new("onsale_cluster_silent_peers", "Peers that did not respond to this node's last request.")?;
-        let unreachable_from = IntGauge::new(
-            "onsale_cluster_unreachable_from_peers",
-            "Peers that respond to this node, but report that they cannot reach it.",
-        )?;
-        let unrecognised = IntGauge::new(
-            "onsale_cluster_lost_folders",
-            "Peers running on a data directory that the cluster does not recognise, because \
-             the original is lost or not mounted.",
-        )?;
-        let absent_nodes = IntGauge::new(
-            "onsale_cluster_absent_nodes",
-            "Nodes marked absent after being unreachable for longer than \
-             cluster.repair_after_s.",
-        )?;
-        let replaced = IntGauge::new(
-            "onsale_cluster_fenced",
-            "1 if this node has stopped selling for good, because another cluster has replaced its own.",
-        )?;
-        let lease_expired = IntGauge::new(
-            "onsale_cluster_lease_expired",
-            "1 if this node has stopped selling, because neither the backup store nor the standby site responds.",
-        )?;
-        let standby_lag = Gauge::new(
-            "onsale_cluster_standby_lag_seconds",
-            "Replication lag of this standby's slowest group, in seconds. 0 on other nodes.",
-        )?;
-        let underreplicated = IntGauge::new(
-            "onsale_cluster_underreplicated_groups",
-            "Groups on this node whose live voters tolerate fewer failures than \
-             cluster.replicas requires.",
-        )?;
         Ok(ClusterMetrics {
-            underreplicated: register(registry, underreplicated)?,
-            absent_nodes: register(registry, absent_nodes)?,
-            replaced: register(registry, replaced)?,
-            lease_expired: register(registry, lease_expired)?,
-            standby_lag: register(registry, standby_lag)?,
+            underreplicated: node_gauge(
+                "onsale_cluster_underreplicated_groups",
+                "Groups on this node whose live voters tolerate fewer failures than \
+             cluster.replicas requires.",
+            )?,
+            absent_nodes: node_gauge(
+                "onsale_cluster_absent_nodes",
+                "Nodes marked absent after being unreachable for longer than \
+             cluster.repair_after_s.",
+            )?,
+            replaced: node_gauge(
+                "onsale_cluster_fenced",
+                "1 if this node has stopped selling for good, because another cluster has replaced its own.",
+            )?,
+            lease_expired: node_gauge(
+                "onsale_cluster_lease_expired",
+                "1 if this node has stopped selling, because neither the backup store nor the standby site responds.",
+            )?,
+            standby_lag: register(
+                registry,
+                Gauge::new(
+                    "onsale_cluster_standby_lag_seconds",
+                    "Replication lag of this standby's slowest group, in seconds. 0 on other nodes.",
+                )?,
+            )?,
             leader: gauge(
                 "onsale_raft_leader",
                 "1 if this node leads the group and a quorum has recently confirmed it.",
@@ -141,9 +129,19 @@ impl ClusterMetrics {
                 "Digest mismatches on this replica. Either the replica stopped, or no \
                  majority could settle the mismatch.",
             )?,
-            silent_peers: register(registry, silent_peers)?,
-            unreachable_from: register(registry, unreachable_from)?,
-            unrecognised: register(registry, unrecognised)?,
+            silent_peers: node_gauge(
+                "onsale_cluster_silent_peers",
+                "Peers that did not respond to this node's last request.",
+            )?,
+            unreachable_from: node_gauge(
+                "onsale_cluster_unreachable_from_peers",
+                "Peers that respond to this node, but report that they cannot reach it.",
+            )?,
+            unrecognised: node_gauge(
+                "onsale_cluster_lost_folders",
+                "Peers running on a data directory that the cluster does not recognise, because \
+             the original is lost or not mounted.",
+            )?,
         })
     }
 
@@ -218,7 +216,8 @@ impl ClusterMetrics {
     }
 }
 
-pub(crate) fn register<C: Collector + Clone + 'static>(registry: &Registry, collector: C) -> prometheus::Result<C> {
+/// Registers a metric, and returns it.
+pub fn register<C: Collector + Clone + 'static>(registry: &Registry, collector: C) -> prometheus::Result<C> {
     registry.register(Box::new(collector.clone()))?;
     Ok(collector)
 }

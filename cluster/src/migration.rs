@@ -37,8 +37,7 @@ pub async fn unserved_level(components: &Components) -> io::Result<Option<Level>
     };
     let mut has_groups = snapshot_level.is_some();
     let mut stored = snapshot_level.unwrap_or(level::FIRST);
-    let entries = payloads.into_iter().flat_map(MapEntry::decode);
-    for change in entries.flat_map(|entry| entry.changes) {
+    for change in payloads.into_iter().flat_map(MapEntry::decode).flat_map(|entry| entry.changes) {
         match change.change {
             Some(Change::RaiseLevel(raise)) => stored = stored.max(raise.level),
             Some(Change::PutGroup(_)) => has_groups = true,

@@ -38,7 +38,7 @@ mod usage;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 pub use admin::{AdminFailure, MapFailure};
 use cross_check::CrossCheck;
@@ -54,6 +54,7 @@ pub use start::{StartCluster, StartFailure};
 pub use takeover::{BestCopy as StandbyCopy, ForcedTakeover, SiteProgress, endangered};
 use tokio::sync::watch;
 use tokio::task::JoinHandle;
+use tokio::time::{Duration, Interval, MissedTickBehavior, interval};
 
 use crate::components::Components;
 use crate::config::Config;
@@ -61,6 +62,7 @@ use crate::data_dir::{DataDir, Identity};
 use crate::group::Group;
 use crate::log::Log;
 pub use crate::machine::Machines;
+use crate::mutex::lock;
 use crate::network::fence::Fence;
 use crate::network::guard::{Callers, Misaddressed};
 use crate::network::peers::{PeerChannel, PeerLink, Peers};
@@ -135,7 +137,7 @@ impl Cluster {
     }
 
     pub fn map(&self) -> Arc<Map> {
-        self.inner.shared_map.map()
+        self.inner.map()
     }
 
     /// Returns a cheap copy of this node's replica of the root audit log.
@@ -168,7 +170,7 @@ impl Cluster {
     /// returns one of its replicas, which can redirect the caller.
     pub fn leader(&self, id: GroupId) -> Option<NodeId> {
         self.inner.leader(id).or_else(|| {
-            let map = self.inner.shared_map.map();
+            let map = self.inner.map();
             let placement = map.groups.get(&id)?;
             let mut others = placement.replicas.iter().copied();
             let is_local = placement.replicas.contains(&self.node_id());
@@ -210,8 +212,7 @@ impl Cluster {
 
     /// Returns the groups whose local replica was stopped because it diverged from the majority.
     pub fn stopped_groups(&self) -> Vec<GroupId> {
-        let statuses = self.digest_statuses().into_iter();
-        statuses.filter(|(_, status)| status.is_stopped()).map(|(group, _)| group).collect()
+        self.digest_statuses().into_iter().filter(|(_, status)| status.is_stopped()).map(|(group, _)| group).collect()
     }
 
     /// Returns the groups whose local replica differs from another, without a majority to decide which is right.
@@ -243,8 +244,7 @@ impl Cluster {
 
     /// Returns whether this node's data directory belongs to a cluster, or once did.
     pub fn has_joined(&self) -> bool {
-        let root = self.inner.replicas.get(ROOT_GROUP);
-        root.is_some_and(|root| handshake::is_member(root.as_ref()))
+        self.inner.root().is_some_and(|root| handshake::is_member(root.as_ref()))
     }
 
     /// Returns a founder that runs a restored or recovered cluster, which this empty node has to join instead of founding one.
@@ -274,7 +274,7 @@ impl Cluster {
         if !ready(ROOT_GROUP) || self.exclusion().is_some() {
             return false;
         }
-        let map = inner.shared_map.map();
+        let map = inner.map();
         // A new cluster is not ready until its sale groups have been placed.
         let placed = !map.groups.is_empty() || inner.config.sale_groups == 0;
         placed && map.replicated_groups(inner.config.node_id).all(ready)
@@ -282,9 +282,21 @@ impl Cluster {
 }
 
 impl Node {
+    fn map(&self) -> Arc<Map> {
+        self.shared_map.map()
+    }
+
+    /// Returns the local replica of the root group.
+    fn root(&self) -> Option<Arc<dyn Replica>> {
+        self.replicas.get(ROOT_GROUP)
+    }
+
+    fn root_voters(&self) -> BTreeSet<NodeId> {
+        self.root().map(|root| root.status().voters).unwrap_or_default()
+    }
+
     fn is_member(&self) -> bool {
-        let root = self.replicas.get(ROOT_GROUP);
-        root.is_some_and(|root| {
+        self.root().is_some_and(|root| {
             let status = root.status();
             let listed = root.member_incarnation(self.config.node_id);
             let is_itself = listed.is_some_and(|incarnation| self.dir.matches(incarnation));
@@ -303,15 +315,14 @@ impl Node {
     }
 
     fn link(&self, node: NodeId) -> Option<Arc<PeerLink>> {
-        let map = self.shared_map.map();
+        let map = self.map();
         let address = map.nodes.get(&node).map(|entry| entry.peer_address.clone());
         let address = address.or_else(|| {
             // Until the map is first written, use the configured founders.
-            let mut founders = self.config.founders.iter();
-            let founder = founders.find(|founder| founder.id == node)?;
+            let founder = self.config.founders.iter().find(|founder| founder.id == node)?;
             Some(founder.peer_address.clone())
         })?;
-        let root = self.replicas.get(ROOT_GROUP);
+        let root = self.root();
         // Right after a start, the newest membership is not yet known to be committed, so fall back to it. An
         // incarnation of 0 matches any data directory.
         let incarnation =
@@ -322,28 +333,34 @@ impl Node {
 
     /// Returns the other nodes in the map.
     fn other_nodes(&self) -> Vec<NodeId> {
-        let map = self.shared_map.map();
-        let others = map.nodes.keys().copied();
-        others.filter(|node| *node != self.config.node_id).collect()
+        let map = self.map();
+        map.nodes.keys().copied().filter(|node| *node != self.config.node_id).collect()
     }
 
     /// Returns whether the local map is at least as new as the cluster's was when this node started. Replaying the root
     /// group's log passes through outdated maps.
     fn has_current_map(&self) -> bool {
-        let root = self.replicas.get(ROOT_GROUP);
-        root.is_some_and(|root| root.is_ready())
+        self.root().is_some_and(|root| root.is_ready())
     }
 
     pub(crate) fn leads_root(&self) -> bool {
-        self.replicas.get(ROOT_GROUP).is_some_and(|root| root.handle().leadership().leader == Some(self.config.node_id))
+        self.root().is_some_and(|root| root.handle().leadership().leader == Some(self.config.node_id))
     }
 
-    fn track_task(&self, task: JoinHandle<()>) {
-        let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
-        tasks.push(task);
+    /// Spawns a task that runs until the node shuts down.
+    fn spawn(&self, work: impl Future<Output = ()> + Send + 'static) {
+        let task = self.components.spawn(work);
+        lock(&self.tasks).push(task);
     }
 
     fn is_stopping(&self) -> bool {
         *self.stop.borrow()
     }
+}
+
+/// Returns the timer of a periodic task, which does not make up for missed ticks.
+fn ticker(period: Duration) -> Interval {
+    let mut tick = interval(period);
+    tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+    tick
 }

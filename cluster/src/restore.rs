@@ -22,16 +22,12 @@ use crate::snapshot::SnapshotStore;
 pub use crate::snapshot::format::unpack as stream_snapshot;
 use crate::types::{CommittedLeaderId, LogId, Membership, Peer, SnapshotMeta, StoredMembership, Vote};
 
-/// The file that distinguishes a restored data directory from one that has founded a cluster.
-pub(crate) const RESTORED_FILE: MetadataFile = MetadataFile::Restored;
-
-/// The file that stays non-empty until a start has confirmed that no expelled node is running.
-pub(crate) const UNCHECKED_FILE: MetadataFile = MetadataFile::Unchecked;
-
 /// The small files beside the snapshots. They describe one data directory, and are not in a backup.
 #[derive(Clone, Copy)]
 pub(crate) enum MetadataFile {
+    /// Distinguishes a restored data directory from one that has founded a cluster.
     Restored,
+    /// Not empty until a start has confirmed that no expelled node is running.
     Unchecked,
     /// The data directories of other nodes whose calls this node refuses.
     Expelled,
@@ -132,7 +128,7 @@ pub async fn write_data_dir(components: &Components, config: log::Config, conten
         level.raise(map.log_level());
         let snapshots = SnapshotStore::open(components, level).await?;
         let dir = inspection.claim(components, false).await;
-        snapshots.write_metadata(RESTORED_FILE, format!("at index {index}\n")).await?;
+        snapshots.write_metadata(MetadataFile::Restored, format!("at index {index}\n")).await?;
         // Every group starts from a snapshot at `index` whose only member is this node.
         let peer =
             Peer { address: node.peer_address.clone(), incarnation: dir.map_err(io::Error::other)?.id.incarnation };
@@ -148,7 +144,7 @@ pub async fn write_data_dir(components: &Components, config: log::Config, conten
         // The fence makes this node refuse the calls of expelled nodes.
         Fence::open(&snapshots).await?.extend(&map.fencing).await?;
         if !map.fencing.expelled.is_empty() {
-            snapshots.write_metadata(UNCHECKED_FILE, "yes\n".into()).await?;
+            snapshots.write_metadata(MetadataFile::Unchecked, "yes\n".into()).await?;
         }
         for placement in map.groups.values_mut() {
             // In epoch 1, the group would be initialised again.

@@ -52,6 +52,16 @@ pub enum CategoryChoice {
     AtMost(u16),
 }
 
+impl HoldLine {
+    #[inline]
+    pub fn tickets(&self) -> u16 {
+        match *self {
+            HoldLine::Seats { count } => count,
+            HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => quantity,
+        }
+    }
+}
+
 stored!(HoldLine: 1 Seats { count }, 2 BestAvailable { quantity category section_count accessible split },
     3 General { section quantity });
 stored_as! {

@@ -110,9 +110,9 @@ impl Inventory {
         let rows = [self.passes.len(), self.additions.len(), self.batches.len(), self.corporate.len()];
         rows.iter().all(|rows| *rows <= ROWS_MAX)
             && self.slots.len() <= usize::from(u16::MAX)
-            && (self.passes.iter()).all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
+            && self.passes.iter().all(|pass| is_set(&pass.includes) && pass.includes.len() <= ROWS_MAX)
             && self.batches.iter().all(|batch| is_set(&batch.sections))
-            && (self.corporate.iter()).all(|terms| terms.hold_ms > 0 && terms.tickets_max > 0)
+            && self.corporate.iter().all(|terms| terms.hold_ms > 0 && terms.tickets_max > 0)
             && self.line.as_ref().is_none_or(Line::is_valid)
     }
 
@@ -134,7 +134,7 @@ impl Line {
         // Strict ordering of the sorted names rules out duplicate stops.
         (2..=STOPS_MAX).contains(&self.stops.len())
             && names.is_sorted_by(|a, b| a < b)
-            && (self.stops.iter()).all(|stop| stop.len() <= ID_MAX && !normalize_name(stop).is_empty())
+            && self.stops.iter().all(|stop| stop.len() <= ID_MAX && !normalize_name(stop).is_empty())
             && !self.coaches.is_empty()
             && self.coaches.iter().all(|coach| coach.len() == legs)
             // The fares form a triangle: each stop has one for every later stop.
@@ -158,8 +158,7 @@ impl Line {
         let fares = self.fares.get(usize::from(from));
         // A trip from stop 1 to stop 3 has two legs, so its fare is `fares[1][1]`.
         let more_legs = to.saturating_sub(from).saturating_sub(1);
-        let fare = fares.and_then(|fares| fares.get(usize::from(more_legs)));
-        fare.copied().unwrap_or(1)
+        fares.and_then(|fares| fares.get(usize::from(more_legs))).copied().unwrap_or(1)
     }
 }
 

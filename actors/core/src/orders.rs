@@ -16,7 +16,6 @@ use std::sync::Arc;
 
 pub use deal::Deal;
 pub use feed::{Feed, FeedState, FeedTag, OrderCursor, OrderUpdates};
-use payments::NewPayment;
 pub use payments::details::{BankTransfer, LATE_PAYMENT_MS, PaymentDetails, WaitStage, mod_97};
 pub use payments::history::lost::{LostRefund, TicketMatch};
 pub use payments::history::outside::{OutsideKind, OutsideRefund, OutsideRefunds};
@@ -36,7 +35,7 @@ use crate::hold::Hold;
 use crate::ids::{HoldId, OrderId, PartnerId};
 use crate::order::{Order, OrderState};
 use crate::payment_reference::PaymentReference;
-use crate::price::{Price, ShortString};
+use crate::price::{List, Price, ShortString};
 use crate::rejection::Rejection;
 use crate::seating::{Seating, SoldNumber, SoldSeats};
 
@@ -128,6 +127,12 @@ impl Orders {
         self.records.get(id.0)
     }
 
+    /// Returns how many orders were placed before this one.
+    #[inline]
+    pub fn number_of(&self, id: OrderId) -> Option<u32> {
+        Some(self.get(id)?.sold.index())
+    }
+
     /// Returns the nth order that was placed, counted from 0.
     pub fn nth(&self, number: u32) -> Option<OrderId> {
         self.records.nth(number).map(|(id, _)| OrderId(id))
@@ -194,15 +199,25 @@ impl Orders {
         self.prices()?.order_price(self.get(order)?.sold)
     }
 
+    /// Returns a hold's price, which is locked against later changes to the list.
+    #[inline]
+    pub fn hold_price(&self, hold: HoldId) -> Option<&Arc<Price>> {
+        self.prices()?.hold_price(hold)
+    }
+
+    /// Returns the version of the price list that a price came from.
+    #[inline]
+    pub fn list_of(&self, price: &Price) -> Option<&List> {
+        Some(&self.prices()?.list(price.version)?.list)
+    }
+
     #[inline]
     pub fn prices_mut(&mut self) -> Option<&mut Prices> {
         self.prices.as_deref_mut()
     }
 
     pub fn is_current_list(&self, list: &PriceList) -> bool {
-        let prices = self.prices();
-        let current = prices.and_then(|prices| prices.list(prices.version()));
-        current.is_some_and(|current| **current == *list)
+        self.prices().and_then(|it| it.list(it.version())).is_some_and(|current| **current == *list)
     }
 
     /// Drops the price lists that no hold, order or late payment uses.
@@ -248,9 +263,9 @@ impl Orders {
     }
 
     /// Makes this the current price list.
-    pub fn put_prices(&mut self, list: &Arc<PriceList>, hash_seed: u64, seating: &Seating) {
+    pub fn put_prices(&mut self, list: &Arc<PriceList>, seating: &Seating) {
         match &mut self.prices {
-            None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), hash_seed))),
+            None => self.prices = Some(Box::new(Prices::new(Arc::clone(list), self.hash_seed))),
             Some(prices) => {
                 // `true` means that the list adds a per-buyer limit to a rule that has already been used.
                 if prices.push_version(Arc::clone(list)) {
@@ -300,10 +315,8 @@ impl Orders {
 
     /// Returns the price of a hold, if it has one.
     pub fn owed_for(&self, hold: HoldId) -> Option<Money> {
-        let prices = self.prices()?;
-        let price = prices.hold_price(hold)?;
-        let list = prices.list(price.version)?;
-        Some(Money::new(&list.list.currency, price.total))
+        let price = self.hold_price(hold)?;
+        Some(Money::new(&self.list_of(price)?.currency, price.total))
     }
 
     #[inline]
@@ -321,13 +334,26 @@ impl Orders {
         deal: Option<Box<Deal>>,
         at_ms: u64,
     ) {
-        let new = NewPayment::new(order, hold, provider, money, deal, at_ms);
-        self.payments_or_new(self.hash_seed).begin(new);
+        self.payments_or_new().add(Payment {
+            order,
+            hold: hold.id,
+            buyer: hold.buyer,
+            partner: hold.partner,
+            channel: hold.channel,
+            provider,
+            money,
+            asked_at_ms: at_ms,
+            stage: Stage::Awaiting,
+            is_open: true,
+            lapsed: None,
+            charges: Vec::new(),
+            deal,
+            details: None,
+        });
     }
 
-    fn payments_or_new(&mut self, hash_seed: u64) -> &mut Payments {
-        let payments = &mut self.payments;
-        payments.get_or_insert_with(|| Box::new(Payments::new(hash_seed)))
+    fn payments_or_new(&mut self) -> &mut Payments {
+        self.payments.get_or_insert_with(|| Box::new(Payments::new(self.hash_seed)))
     }
 
     /// Decides what to do with a charge.
@@ -343,11 +369,11 @@ impl Orders {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        charge: (Money, ChargeDisposition),
+        money: Money,
+        disposition: ChargeDisposition,
         at_ms: u64,
     ) -> NewOrder {
-        let payments = self.payments_or_new(self.hash_seed);
-        payments.record(order, name, charge, at_ms);
+        self.payments_or_new().record(order, name, money, disposition, at_ms);
         NewOrder(order)
     }
 
@@ -411,8 +437,8 @@ impl Orders {
     }
 
     /// Restores payments, after their holds and orders. Returns `false` if there is a duplicate.
-    pub fn restore_payments(&mut self, payments: Vec<Payment>, hash_seed: u64) -> bool {
-        (payments.into_iter()).all(|payment| self.payments_or_new(hash_seed).add(payment))
+    pub fn restore_payments(&mut self, payments: Vec<Payment>) -> bool {
+        payments.into_iter().all(|payment| self.payments_or_new().add(payment))
     }
 
     pub fn prices_image(&self) -> Option<PricesImage> {
@@ -420,14 +446,14 @@ impl Orders {
     }
 
     /// Restores prices, after their holds and orders. Returns `false` if they are inconsistent.
-    pub fn restore_prices(&mut self, state: PricesState, hash_seed: u64, seating: &Seating) -> bool {
+    pub fn restore_prices(&mut self, state: PricesState, seating: &Seating) -> bool {
         let PricesState { lists, of_holds, of_orders, codes } = state;
         for list in lists {
             if !list.list.is_sound() || !self.has_room_for(&list) {
                 return false;
             }
             match &mut self.prices {
-                None => self.prices = Some(Box::new(Prices::new(list, hash_seed))),
+                None => self.prices = Some(Box::new(Prices::new(list, self.hash_seed))),
                 Some(prices) => {
                     // Everything is recounted below.
                     let _ = prices.push_version(list);
@@ -472,9 +498,9 @@ impl Orders {
     }
 
     /// Drops the payments made in test mode, unless their money may be real or a season ticket refers to them.
-    pub fn end_test_payments(&mut self, hash_seed: u64, ends_transfers: bool) {
+    pub fn end_test_payments(&mut self, ends_transfers: bool) {
         let old = self.payments.take();
-        let remaining = old.map(|old| Box::new(old.retained_after_test_mode(hash_seed, ends_transfers)));
+        let remaining = old.map(|old| Box::new(old.retained_after_test_mode(self.hash_seed, ends_transfers)));
         self.payments = remaining.filter(|it| it.all().next().is_some());
     }
 

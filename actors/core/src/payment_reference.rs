@@ -63,9 +63,5 @@ impl core::fmt::Debug for PaymentReference {
 }
 
 stored_as! {
-    PaymentReference: |text| text.as_bytes().to_vec(), reference(text);
-}
-
-fn reference(bytes: Vec<u8>) -> Option<PaymentReference> {
-    PaymentReference::new(&bytes)
+    PaymentReference: |text| text.as_bytes().to_vec(), PaymentReference::new(Vec::<u8>::as_slice(&text));
 }

@@ -202,8 +202,7 @@ pub struct Scratch {
 
 impl RuleInputs<'_> {
     pub(crate) fn stock_of(&self, rule: u8) -> RuleStock {
-        let stock = self.stock.get(usize::from(rule));
-        stock.copied().unwrap_or_default()
+        self.stock.get(usize::from(rule)).copied().unwrap_or_default()
     }
 }
 
@@ -319,12 +318,13 @@ impl Terms {
         on_step: impl FnMut(Step),
     ) {
         let context = discount::Context::default();
-        self.price_in((inputs, &context), tickets, scratch, on_step);
+        self.price_in(inputs, &context, tickets, scratch, on_step);
     }
 
     fn price_in(
         &self,
-        (inputs, context): (&RuleInputs<'_>, &discount::Context<'_>),
+        inputs: &RuleInputs<'_>,
+        context: &discount::Context<'_>,
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
         on_step: impl FnMut(Step),
@@ -332,7 +332,7 @@ impl Terms {
         if !self.is_corrected {
             self.discount_at_level_2(inputs, tickets, scratch, on_step);
         } else if !self.rules.is_empty() {
-            self.discount((inputs, context), tickets, scratch, on_step);
+            self.discount(inputs, context, tickets, scratch, on_step);
         }
     }
 

@@ -95,8 +95,8 @@ impl Audience {
 impl List {
     /// Returns the ticket types and rules that need a code, with their IDs.
     pub fn code_targets(&self) -> impl Iterator<Item = (TargetKind, &str, &Audience)> {
-        let types = (self.types.iter()).map(|it| (TargetKind::TicketType, &*it.id, &it.audience));
-        let rules = (self.limits.iter()).map(|it| (TargetKind::Rule, &*it.id, &it.audience));
+        let types = self.types.iter().map(|it| (TargetKind::TicketType, &*it.id, &it.audience));
+        let rules = self.limits.iter().map(|it| (TargetKind::Rule, &*it.id, &it.audience));
         types.chain(rules).filter(|(_, _, audience)| audience.needs_code())
     }
 

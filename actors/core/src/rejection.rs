@@ -371,6 +371,12 @@ impl Rejection {
             _ => self.about().retry,
         }
     }
+
+    /// Returns whether the command waits for a reservation, and should be sent again with the same idempotency key.
+    #[inline]
+    pub fn is_pending(self) -> bool {
+        matches!(self, Rejection::CodeUnconfirmed { wait_ms: 1.. })
+    }
 }
 
 impl From<Refusal> for Rejection {
@@ -391,13 +397,5 @@ impl From<Refusal> for Rejection {
             Refusal::Full => Rejection::RoomFull,
             Refusal::Closed => Rejection::RoomClosed,
         }
-    }
-}
-
-impl Rejection {
-    /// Returns whether the command waits for a reservation, and should be sent again with the same idempotency key.
-    #[inline]
-    pub fn is_pending(self) -> bool {
-        matches!(self, Rejection::CodeUnconfirmed { wait_ms: 1.. })
     }
 }

@@ -216,7 +216,7 @@ impl Seating {
     pub fn oversold_seats(&self) -> u64 {
         let taken = |state| u64::from(self.seats_in(state));
         let taken = taken(SeatState::Held).saturating_add(taken(SeatState::Sold));
-        let double_booked = (self.usage.total()).saturating_sub(taken.saturating_sub(self.taken_uncounted()));
+        let double_booked = self.usage.total().saturating_sub(taken.saturating_sub(self.taken_uncounted()));
         let over_capacity = self.seats.generals.iter().map(|general| {
             let taken = u64::from(general.held).saturating_add(general.sold.into());
             taken.saturating_sub(general.capacity.into())

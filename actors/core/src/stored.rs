@@ -186,6 +186,7 @@ stored_as! {
     u16: |n| n.to_le_bytes(), Some(u16::from_le_bytes(n));
     u32: |n| n.to_le_bytes(), Some(u32::from_le_bytes(n));
     u64: |n| n.to_le_bytes(), Some(u64::from_le_bytes(n));
+    i32: |n| n.to_le_bytes(), Some(i32::from_le_bytes(n));
     i64: |n| n.to_le_bytes(), Some(i64::from_le_bytes(n));
     u128: |n| n.to_le_bytes(), Some(u128::from_le_bytes(n));
     bool: |n| u8::from(*n), flag(n);
@@ -195,6 +196,7 @@ stored_as! {
     VisitorId: |id| id.0, Some(VisitorId(id));
     PartnerId: |id| id.0, Some(PartnerId(id));
     ChannelId: |id| id.0, Some(ChannelId(id));
+    Attributes: |flags| flags.0, Some(Attributes(flags));
     String: |text| text.as_bytes().to_vec(), String::from_utf8(text).ok();
 }
 
@@ -216,10 +218,16 @@ impl<const N: usize> Stored for [u8; N] {
     }
 }
 
+fn put_list<'a, T: Stored + 'a>(items: impl ExactSizeIterator<Item = &'a T>, out: &mut Vec<u8>) {
+    (items.len() as u32).put(out);
+    for item in items {
+        item.put(out);
+    }
+}
+
 impl<T: Stored> Stored for Vec<T> {
     fn put(&self, out: &mut Vec<u8>) {
-        (self.len() as u32).put(out);
-        self.iter().for_each(|item| item.put(out));
+        put_list(self.iter(), out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
@@ -236,7 +244,9 @@ impl<T: Stored> Stored for Vec<T> {
 impl<T: Stored> Stored for Option<T> {
     fn put(&self, out: &mut Vec<u8>) {
         self.is_some().put(out);
-        self.iter().for_each(|item| item.put(out));
+        if let Some(item) = self {
+            item.put(out);
+        }
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
@@ -265,9 +275,9 @@ impl<T: Stored> Stored for Box<T> {
     }
 }
 
-impl<T: Stored + Clone> Stored for Arc<[T]> {
+impl<T: Stored> Stored for Arc<[T]> {
     fn put(&self, out: &mut Vec<u8>) {
-        self.to_vec().put(out);
+        put_list(self.iter(), out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
@@ -283,11 +293,6 @@ impl<T: Stored> Stored for Arc<T> {
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         T::take(bytes).map(Arc::new)
     }
-}
-
-stored_as! {
-    i32: |n| n.to_le_bytes(), Some(i32::from_le_bytes(n));
-    Attributes: |flags| flags.0, Some(Attributes(flags));
 }
 
 #[cfg(test)]

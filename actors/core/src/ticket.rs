@@ -85,7 +85,7 @@ impl TicketCodes {
     /// tickets.
     pub fn is_valid(&self, count: impl Fn(u32) -> Option<u32>) -> bool {
         self.reissued.is_sorted_by(|a, b| a.ticket < b.ticket)
-            && (self.reissued.iter()).all(|entry| {
+            && self.reissued.iter().all(|entry| {
                 entry.generation > 0
                     && count(entry.ticket.order).is_some_and(|count| u32::from(entry.ticket.place) < count)
             })

@@ -58,10 +58,7 @@ impl Venue {
     pub fn categories(&self) -> usize {
         let of_section = |section: &SectionPlan| match section {
             SectionPlan::General { category, .. } => Some(*category),
-            SectionPlan::Seated { rows, .. } => {
-                let seats = rows.iter().flat_map(|row| &row.seats);
-                seats.map(|seat| seat.category).max()
-            }
+            SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).map(|seat| seat.category).max(),
         };
         let last = self.sections.iter().filter_map(of_section).max();
         last.map_or(0, |last| usize::from(last).saturating_add(1))

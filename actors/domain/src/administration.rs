@@ -14,6 +14,7 @@ mod postpone_event;
 mod reopen_sale;
 mod reschedule;
 mod resolve;
+mod resolve_takeover;
 pub mod series;
 mod set_default_email;
 mod set_policy;

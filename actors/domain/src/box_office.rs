@@ -13,3 +13,4 @@ mod sell_season_at_counter;
 pub mod tills;
 
 pub use refund_at_counter::{CounterRefund, QuoteRefund, RefundTerms};
+pub(crate) use sell_at_counter::CounterSale;

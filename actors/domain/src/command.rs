@@ -288,7 +288,7 @@ impl Sale {
                 self.start_payment(request, *hold, *order, *provider, changes)
             }
             Command::RecordCharge { order, charge, money, is_open } => {
-                self.record_charge(*order, (charge, *money), *is_open, changes)
+                self.record_charge(*order, charge, *money, *is_open, changes)
             }
             Command::RecordRefund { order, charge, number, is_done } => {
                 self.record_refund(*order, charge, *number, *is_done, changes)

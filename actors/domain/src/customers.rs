@@ -1,8 +1,8 @@
 //! The people behind the orders: an organiser's customers, their consents, mailings and visits, what they may do with
 //! their tickets, and the correction and erasure of their data.
 //!
-//! An organiser's customers. A customer has an ID and one or more *keys*: keyed digests of an email address, a phone
-//! number or a partner's subject. Each key lists its *contacts*, which are envelopes in the events' vaults.
+//! A customer has an ID and one or more *keys*: keyed digests of an email address, a phone number or a partner's
+//! subject. Each key lists its *contacts*, which are envelopes in the events' vaults.
 //!
 //! IDs, merges, consents and tags originate here. The rest mirrors the vaults in blocks with checksums, so one comparison
 //! covers new orders, migration, erasure and restores. A key ends once it has neither a contact nor an active consent.
@@ -20,7 +20,6 @@ mod merge_customers;
 pub mod privacy;
 mod queries;
 mod recipients;
-mod resolve_takeover;
 mod separate_customer;
 mod suppress_addresses;
 pub mod tags;
@@ -53,7 +52,6 @@ pub type CustomerId = u64;
 pub const BLOCK_BITS: u32 = 6;
 /// An update with this many blocks fits in a command record.
 const BLOCKS_MAX: usize = 32;
-const KEYS_MAX: u32 = 50;
 
 /// The customers have changed since the command was prepared.
 pub const CHANGED: Rejection = Rejection::ReferenceInUse;
@@ -192,35 +190,6 @@ impl Customers {
         self.trim_consents(key, 0)
     }
 
-    /// Gives the duplicate's keys to the customer.
-    pub(crate) fn merge(&mut self, customer: CustomerId, duplicate: CustomerId) -> Result<(), Rejection> {
-        if customer == duplicate || !self.has(customer) || !self.has(duplicate) {
-            return Err(CHANGED);
-        }
-        if self.keys_of(customer).chain(self.keys_of(duplicate)).count() > KEYS_MAX as usize {
-            return Err(Rejection::TooMuchToKeep { max: KEYS_MAX });
-        }
-        // An only key is the one that staff chose to keep, even if it once came from a duplicate.
-        if let &[(key, _)] = Vec::from_iter(self.keys_of(customer)).as_slice() {
-            self.link(key, customer, false);
-        }
-        for (key, _) in Vec::from_iter(self.keys_of(duplicate)) {
-            self.link(key, customer, true);
-        }
-        Ok(())
-    }
-
-    /// Makes each key but the first a customer of its own.
-    pub(crate) fn separate(&mut self, customer: CustomerId, now_ms: u64) -> Result<(), Rejection> {
-        if !self.has(customer) {
-            return Err(CHANGED);
-        }
-        for (key, _) in Vec::from_iter(self.keys_of(customer).skip(1)) {
-            self.add_customer(key, now_ms);
-        }
-        Ok(())
-    }
-
     fn add_customer(&mut self, key: Key, now_ms: u64) {
         // IDs follow the time, so that those lost in a restore are not given to other people.
         self.last_id = self.last_id.saturating_add(1).max(now_ms << 12);
@@ -251,14 +220,12 @@ impl Customers {
     }
 
     fn owner(&self, key: Key) -> Option<(CustomerId, bool)> {
-        let mut found = self.keys.range((key, (0, false))..=(key, (u64::MAX, true)));
-        found.next().map(|(_, owner)| owner)
+        self.keys.range((key, (0, false))..=(key, (u64::MAX, true))).next().map(|(_, owner)| owner)
     }
 
     /// Returns the customer's own key first, and then those of merged duplicates.
     fn keys_of(&self, id: CustomerId) -> impl Iterator<Item = (Key, bool)> {
-        let found = self.keys_by_id.range(((id, false), 0)..=((id, true), Key::MAX));
-        found.map(|((_, is_merged), key)| (key, is_merged))
+        self.keys_by_id.range(((id, false), 0)..=((id, true), Key::MAX)).map(|((_, is_merged), key)| (key, is_merged))
     }
 
     /// Returns the contacts of the newest event first.

@@ -5,7 +5,6 @@ mod availability;
 pub mod clock_offsets;
 mod close_sale;
 pub mod directory;
-mod kept_standing;
 pub(crate) mod on_sale;
 mod open_sale;
 pub mod options;

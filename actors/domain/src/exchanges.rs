@@ -16,5 +16,13 @@ mod stage_exchange;
 pub mod waitlist;
 
 pub use counter_quote::CounterQuote;
+pub(crate) use hold_add_ons::AddOnHold;
+use onsale_core::rejection::Rejection;
 pub use rebook::RebookStep;
 pub use rebooking::{RebookDecision, Rebooking, TradeIn};
+pub(crate) use request_exchange::ExchangeBuyer;
+
+/// Rejects an exchange that takes more or fewer tickets than it gives back.
+fn check_even(given: u32, taken: u32) -> Result<(), Rejection> {
+    if given == taken { Ok(()) } else { Err(Rejection::ExchangeUneven { given, taken }) }
+}

@@ -9,7 +9,6 @@ pub mod gifts;
 mod group_records;
 mod history;
 mod links;
-mod money;
 pub mod outbox;
 pub mod parties;
 pub mod partner_feed;

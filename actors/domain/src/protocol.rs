@@ -7,6 +7,7 @@
 //! Both layers assume that a log never loses a committed entry. After a restore or a takeover one may have, and the
 //! `resolver` then completes, compensates or reports the partial work.
 
+mod acknowledge_messages;
 mod channel;
 mod deliver_messages;
 mod expire_transactions;
@@ -104,8 +105,7 @@ impl Sale {
         let protocol = self.protocol();
         let packets: usize = protocol.outgoing.values().map(VecDeque::len).sum();
         if packets.max(protocol.open.len()) >= BACKLOG_MAX {
-            let max = BACKLOG_MAX as u32;
-            return Err(Rejection::TooMuchToKeep { max });
+            return Err(Rejection::TooMuchToKeep { max: BACKLOG_MAX as u32 });
         }
         Ok(())
     }

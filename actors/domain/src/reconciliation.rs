@@ -5,6 +5,5 @@ pub mod bank;
 mod dismiss_discrepancy;
 mod lost_returns;
 pub mod payment_records;
-mod record_check;
 mod record_dispute;
 mod record_lost_refund;

@@ -27,4 +27,6 @@ mod terms;
 mod void_tickets;
 mod withheld;
 
+pub(crate) use loans::sell::BasketShare;
+pub(crate) use record_manual_refund::ManualRefund;
 pub use removal::ReturnQuote;

@@ -163,4 +163,14 @@ impl Sale {
         self.phase = phase;
         self.emit(changes, Fact::PhaseChanged { phase });
     }
+
+    /// Starts to change the vault.
+    pub(crate) fn vault_mut(&mut self) -> &mut Vault {
+        self.changing = true;
+        &mut self.vault
+    }
+
+    pub fn extensions(&self) -> &Extensions {
+        &self.extensions
+    }
 }

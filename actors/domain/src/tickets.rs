@@ -11,4 +11,5 @@ mod resend_order;
 mod resolve_messages;
 mod set_ticket_secret;
 
+pub(crate) use describe_ticket::TicketDetails;
 pub use resolve_messages::Resolution;

@@ -65,7 +65,7 @@ impl Actors {
     fn settle(&mut self) -> Vec<(u64, u128)> {
         let mut edits = Vec::new();
         loop {
-            let batch = self.0.iter().find_map(|(id, it)| it.deliveries(*id).next());
+            let batch = self.0.iter().find_map(|(id, it)| it.protocol().deliveries(*id).next());
             if let Some(batch) = batch {
                 let exists = self.0.contains_key(&batch.to);
                 if exists {
@@ -120,7 +120,7 @@ fn edit_overtakes_waiting_details_once() {
         });
         actors.run(organiser(), Service::ChangeSeries { change });
     }
-    for batch in Vec::from_iter(actors.0[&organiser()].deliveries(organiser())) {
+    for batch in Vec::from_iter(actors.0[&organiser()].protocol().deliveries(organiser())) {
         actors.run(batch.to, batch.delivery());
     }
     let sale = &actors.0[&date];

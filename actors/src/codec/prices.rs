@@ -71,8 +71,7 @@ pub fn from_proto(stored: &log::PriceList) -> Option<PriceList> {
     let rules = rules.iter().map(rule_from_proto);
     let (rules, limits) = rules.collect::<Option<Vec<_>>>()?.into_iter().unzip();
     let row = |row: &log::CategoryPrices| {
-        let prices = row.prices.iter().copied();
-        prices.map(|price| (price != NOT_SOLD).then_some(price)).collect()
+        row.prices.iter().copied().map(|price| (price != NOT_SOLD).then_some(price)).collect()
     };
     let mut terms = Terms::new(*step, *floor, rules).ok()?;
     terms.set_corrected(*corrected);
@@ -100,8 +99,7 @@ fn widen(numbers: &[u16]) -> Vec<u32> {
 }
 
 fn narrow(numbers: &[u32]) -> Option<Vec<u16>> {
-    let numbers = numbers.iter();
-    numbers.map(|number| u16::try_from(*number).ok()).collect()
+    numbers.iter().map(|number| u16::try_from(*number).ok()).collect()
 }
 
 fn buyers_to_proto(buyers: &Audience) -> Option<log::Buyers> {
@@ -292,10 +290,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
         until_ms: *until_ms,
         min_count: u16::try_from(*min_count).ok()?,
         min_total: *min_total,
-        best_of: match best_of {
-            Some(name) => Some(u8::try_from(*name).ok()?),
-            None => None,
-        },
+        best_of: best_of.map(u8::try_from).transpose().ok()?,
         gives_rest: *gives_rest,
         tickets_per_use: tickets_per_use.map(u16::try_from).transpose().ok()?,
     };
@@ -314,7 +309,7 @@ fn rule_from_proto(stored: &log::PriceRule) -> Option<(Rule, Limits)> {
 const ORIGIN_FOLLOWS: u16 = u16::MAX;
 
 /// Appends the price of a hold or an order under its id.
-pub(crate) fn put_price((id, price): (u128, &Price), out: &mut Vec<u8>) {
+pub(crate) fn put_price(id: u128, price: &Price, out: &mut Vec<u8>) {
     let Price { version, origin, at_ms, eligible_rules, tickets, discounts, tax, total, codes } = price;
     out.extend_from_slice(&id.to_be_bytes());
     out.extend_from_slice(&version.to_le_bytes());

@@ -15,7 +15,6 @@ use onsale_core::idempotency::{RememberedRejection, RememberedSuccess, Watermark
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, IdempotencyKey, OrderId, PartnerId, Revision};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::outcome::{Done, SeatRun, SeatRuns};
-use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::{Packed, Rejection};
 use onsale_core::seating::{EndedHold, Ending, SectionPlanes};
 use onsale_domain::Sale;
@@ -24,6 +23,7 @@ use onsale_log::v1 as log;
 use onsale_map::level::Level;
 
 use super::FieldReader;
+use super::command::{put_reference, reference};
 
 /// An error in decoding a sale's snapshot.
 #[derive(Clone, Debug, PartialEq, Eq, thiserror::Error)]
@@ -145,8 +145,7 @@ fn put_order(item: &Order, out: &mut Vec<u8>) {
         OrderState::Paid => 1,
         OrderState::Cancelled => 2,
     });
-    out.push(payment.as_bytes().len() as u8);
-    out.extend_from_slice(payment.as_bytes());
+    put_reference(payment, out);
     put_runs(seats, out);
 }
 
@@ -162,8 +161,7 @@ fn order(fields: &mut FieldReader<'_>) -> Option<Order> {
         2 => OrderState::Cancelled,
         _ => return None,
     };
-    let payment_len = usize::from(fields.u8()?);
-    let payment = PaymentReference::new(fields.take(payment_len)?)?;
+    let payment = reference(fields)?;
     Some(Order { id, hold, buyer, partner, channel, payment, placed_at_ms, seats: runs(fields)?, state })
 }
 

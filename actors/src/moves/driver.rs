@@ -69,8 +69,7 @@ impl Mover {
         } else if to == from || !map.groups.contains_key(&to) {
             return Err(refuse("the target must be another sale group"));
         }
-        let machine = self.sales.machine(from).filter(|it| it.is_leader());
-        let machine = machine.ok_or(MoveFailure::NotLeader(from))?;
+        let machine = self.sales.machine(from).filter(|it| it.is_leader()).ok_or(MoveFailure::NotLeader(from))?;
         let guard = self.try_lock(from, sale).ok_or_else(busy)?;
         let (handle, came_by) = match (machine.sale(sale).await, machine.copy_state(sale).await) {
             (Some(handle), CopyState::Active { came_by }) => (handle, came_by),
@@ -114,8 +113,7 @@ impl Mover {
 
 impl MoveDriver {
     async fn spawn(self, rewrite: Option<Rewrite>) -> Result<MoveStats, MoveFailure> {
-        let result = tokio::spawn(self.run(rewrite)).await;
-        result.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
+        tokio::spawn(self.run(rewrite)).await.unwrap_or(Err(MoveFailure::Map(MapFailure::Unknown)))
     }
 
     async fn run(mut self, rewrite: Option<Rewrite>) -> Result<MoveStats, MoveFailure> {
@@ -173,8 +171,7 @@ impl MoveDriver {
             let head = encode_head(&part, level).ok_or("the sale could not be serialised")?;
             Ok((head, sale.digest(), part.body.has_vault()))
         };
-        let sales = &self.guard.mover.sales;
-        let result = sales.background().run_blocking("move", work).await;
+        let result = self.guard.mover.sales.background().run_blocking("move", work).await;
         let (head, digest, has_vault) = result.ok_or("the rewrite was interrupted")??;
         self.has_vault = has_vault;
         self.send(head, Some(digest)).await
@@ -204,8 +201,7 @@ impl MoveDriver {
         self.has_vault = part.body.has_vault();
         // The *head* is the encoded image, which precedes the tail.
         let work = move || encode_head(&part, level);
-        let sales = &self.guard.mover.sales;
-        let head = sales.background().run_blocking("move", work).await;
+        let head = self.guard.mover.sales.background().run_blocking("move", work).await;
         let head = head.flatten().ok_or("the sale could not be serialised")?;
         self.send(head, None).await?;
         let mut has_checked_root = false;
@@ -218,8 +214,7 @@ impl MoveDriver {
             } else if is_short {
                 // Once the sale is fenced, both commit and rollback need the root group, so check that it is available.
                 // The tail grows during that check, so catch up once more afterwards.
-                let map = self.guard.latest_map().await;
-                map.map_err(|failure| failure.to_string())?;
+                self.guard.latest_map().await.map_err(|failure| failure.to_string())?;
                 has_checked_root = true;
             }
         }
@@ -228,8 +223,7 @@ impl MoveDriver {
 
     async fn fence(&self) -> Result<(), String> {
         let fence = Step::Fence(FenceSale { came_by: self.assignment.came_by });
-        let fenced = self.guard.local_step(self.assignment.moves, fence).await;
-        fenced.ok_or("this node no longer leads its group")?;
+        self.guard.local_step(self.assignment.moves, fence).await.ok_or("this node no longer leads its group")?;
         Ok(())
     }
 

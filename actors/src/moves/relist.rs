@@ -66,14 +66,10 @@ impl Mover {
             tracing::warn!(organiser = entry.organiser, "an organiser's state was lost; it restarts empty");
             if assignment.moving.is_some() {
                 let ended = Assignment { moving: None, ..assignment.clone() };
-                let end = assignment.change_to(sale_id, &ended);
-                self.cluster.change_map(end).await?;
+                self.cluster.change_map(assignment.change_to(sale_id, &ended)).await?;
             }
-            let moves = assignment.moves;
-            let remove = Change::RemoveSale(log::RemoveSale { sale_id, moves });
-            self.cluster.change_map(remove).await?;
-            let reserve = Change::ReserveSale(entry.to_reserve_change());
-            self.cluster.change_map(reserve).await?;
+            self.cluster.change_map(Change::RemoveSale(log::RemoveSale { sale_id, moves: assignment.moves })).await?;
+            self.cluster.change_map(Change::ReserveSale(entry.to_reserve_change())).await?;
         }
         Ok(())
     }
@@ -93,11 +89,9 @@ impl Mover {
 
     async fn reserve(&self, machine: &GroupSales, sale_id: u64) -> Result<(), RelistFailure> {
         if SaleId(sale_id).is_organiser() {
-            let name = machine.organiser_name(SaleId(sale_id)).await;
-            let name = name.ok_or(RelistFailure::Unread(sale_id))?;
+            let name = machine.organiser_name(SaleId(sale_id)).await.ok_or(RelistFailure::Unread(sale_id))?;
             let entry = SaleEntry::of_organiser(sale_id, machine.group(), &name);
-            let reserve = Change::ReserveSale(entry.to_reserve_change());
-            self.cluster.change_map(reserve).await?;
+            self.cluster.change_map(Change::ReserveSale(entry.to_reserve_change())).await?;
             return Ok(());
         }
         let test_mode = machine.is_in_test_mode(SaleId(sale_id)).await;
@@ -129,8 +123,7 @@ impl Mover {
             }
         }
         let state = log::SaleState::Opened.into();
-        let opened = Change::SetSaleState(SetSaleState { sale_id, state });
-        self.cluster.change_map(opened).await?;
+        self.cluster.change_map(Change::SetSaleState(SetSaleState { sale_id, state })).await?;
         Ok(())
     }
 
@@ -145,7 +138,6 @@ impl Mover {
             return Ok(());
         };
         let next = Assignment { came_by: copy.came_by, moves: copy.came_by.max(copy.stopped_by), ..assignment.clone() };
-        let change = assignment.change_to(copy.sale_id, &next);
-        self.cluster.change_map(change).await.map(drop)
+        self.cluster.change_map(assignment.change_to(copy.sale_id, &next)).await.map(drop)
     }
 }

@@ -12,6 +12,7 @@ use std::time::Duration;
 
 use onsale_core::ids::OrderId;
 use onsale_domain::orders::{PaymentTask, Step};
+use onsale_map::CollectMap as _;
 use tokio::time::Instant;
 
 use crate::bugs::{Bug, planted};
@@ -93,7 +94,7 @@ impl Schedule {
             steps.truncate(QUEUE_MAX);
             ((provider.to_owned(), kind), steps)
         });
-        sorted.collect()
+        sorted.collect_map()
     }
 
     pub fn start(&mut self, key: Key) {

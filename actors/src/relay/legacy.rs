@@ -42,8 +42,7 @@ pub(super) fn keys(sale: &Sale) -> impl Iterator<Item = Key> {
 pub(super) fn job(sale: &Sale, key: Key, now_ms: u64) -> Option<Job> {
     Some(match key {
         Key::Exchange(order) => {
-            let mut pending = sale.after_sale_header().rebookings.iter();
-            let rebooking = pending.find(|it| it.trade_in.new_order == order)?;
+            let rebooking = sale.after_sale_header().rebookings.iter().find(|it| it.trade_in.new_order == order)?;
             Job::Exchange(rebooking.old_event, Box::new(rebooking.trade_in.clone()))
         }
         Key::Import => {
@@ -76,8 +75,7 @@ impl Job {
 /// Sends a step's commands to all its events concurrently, and records the conclusion in the coordinating event.
 /// Returns whether that succeeded.
 pub async fn take_season_step(events: &dyn SaleClient, step: &SeasonStep, now_ms: u64) -> bool {
-    let requests = step.asks.iter();
-    let replies = join_all(requests.map(|(event, command)| events.ask(*event, command))).await;
+    let replies = join_all(step.asks.iter().map(|(event, command)| events.ask(*event, command))).await;
     match step.conclude(&replies, now_ms) {
         Some(conclusion) => events.ask(step.home, &conclusion).await == StepReply::Done,
         None => false,

@@ -1,7 +1,9 @@
 //! The sales that the node's tick visits. An idle sale is not among them, so it costs no CPU time.
 
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
+
+use onsale_units::lock;
 
 use super::handle::{SaleHandle, Shared};
 
@@ -30,7 +32,7 @@ impl ActiveSales {
     }
 
     fn lock(&self) -> MutexGuard<'_, Vec<SaleHandle>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::io;
 use std::sync::atomic::Ordering;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use onsale_core::ids::{PartnerId, SaleId};
@@ -14,11 +14,13 @@ use onsale_domain::money::partner_money::PartnerSummary;
 use onsale_domain::sale::SaleImage;
 use onsale_log::v1 as log;
 use onsale_map::level::Level;
+use onsale_units::lock;
 use prost::Message as _;
 
 use super::handle::{ReadFailure, SaleHandle};
 use super::message::{Creation, Message};
 use super::owner::{Owner, SaleContext, State};
+use super::reads::{AnyValue, downcast};
 use super::references::Fingerprints;
 use super::responder::fail_calls;
 use super::view::{Remarks, SaleStats, Summary};
@@ -89,7 +91,7 @@ fn is_finished(sale: &Sale, starts_at_ms: u64, context: &SaleContext) -> bool {
     let scheduled_ms = sale.after_sale_header().schedule.and_then(|it| it.starts_at_ms);
     let starts_at_ms = starts_at_ms.max(scheduled_ms.unwrap_or(0));
     // The event has a known end (not 0) that is long enough ago, and its sales window is not still open.
-    let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS)).contains(&sale.retention_starts_ms(starts_at_ms))
+    let is_over = (1..now_ms.saturating_sub(OVER_AFTER_MS)).contains(&sale.retention(starts_at_ms).latest_ms)
         && sale.sale_closes_ms() <= Some(now_ms);
     // No work or money may be outstanding. The last condition checks that the counts, which stay in memory, cannot
     // change with time alone.
@@ -191,7 +193,7 @@ impl ArchivedSale {
     }
 
     fn cached(&self) -> MutexGuard<'_, CachedSummary> {
-        self.cached.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.cached)
     }
 
     /// Returns the sale's part of a snapshot, without its id and index. Blocks.
@@ -199,6 +201,9 @@ impl ArchivedSale {
         Ok(log::SaleSnapshot::decode(Bytes::from(self.stored.read()?))?)
     }
 }
+
+type SaleRead = Box<dyn FnOnce(&Sale, u64) -> AnyValue + Send>;
+type SummaryRead<N> = Box<dyn FnOnce(&N) -> Option<AnyValue> + Send>;
 
 impl SaleHandle {
     /// Returns the sale's weight in the budget for finished sales, or 0 unless it is finished and in memory.
@@ -236,6 +241,16 @@ impl SaleHandle {
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
         read_cached: impl FnOnce(&N) -> Option<T> + Send + 'static,
     ) -> Result<T, ReadFailure> {
+        let read = move |sale: &Sale, now_ms: u64| Box::new(read(sale, now_ms)) as AnyValue;
+        let read_cached = move |summary: &N| Some(Box::new(read_cached(summary)?) as AnyValue);
+        self.read_any_or_cached::<N>(Box::new(read), Box::new(read_cached)).await.map(downcast)
+    }
+
+    async fn read_any_or_cached<N: 'static>(
+        &self,
+        read: SaleRead,
+        read_cached: SummaryRead<N>,
+    ) -> Result<AnyValue, ReadFailure> {
         let mut read_cached = Some(read_cached);
         if let Some(Some(value)) = self.archived_summary(|summary: &N| read_cached.take()?(summary)) {
             return Ok(value);

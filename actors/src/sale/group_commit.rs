@@ -7,8 +7,9 @@
 //! A read needs no round of its own during a window. An entry that is proposed after the read arrived, and commits,
 //! follows every write that was acknowledged before the read.
 
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
+use onsale_units::lock;
 use tokio::sync::oneshot;
 use tokio::time::{Duration, Instant, sleep_until};
 
@@ -106,7 +107,7 @@ impl Readers {
     }
 
     fn lock(&self) -> MutexGuard<'_, Option<Vec<Reader>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

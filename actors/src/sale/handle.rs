@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, AtomicUsize, Ordering};
 
 use onsale_cluster::group::{BarrierFailure, Group};
+use onsale_cluster::machine::MachineError;
 use onsale_core::ids::{Revision, SaleId};
 use onsale_log::v1 as log;
 use onsale_map::{GroupId, Term};
@@ -11,7 +12,7 @@ use tokio::sync::{oneshot, watch};
 use tokio::time::Instant;
 
 use super::active::ActiveSales;
-use super::message::{Delivery, DeliveryBody, DocumentCall, Message, Note, Read, SalePart};
+use super::message::{Delivery, DeliveryBody, DocumentCall, Message, Note, SalePart};
 use super::owner::Owner;
 use super::responder::{Caller, fail_calls};
 use crate::admission::AdmissionRates;
@@ -64,6 +65,13 @@ pub enum ReadFailure {
     Frozen,
     #[error("cannot confirm that the read is up to date")]
     Unproved(#[from] BarrierFailure),
+}
+
+/// A state machine whose sale does not respond cannot go on.
+impl From<ReadFailure> for MachineError {
+    fn from(_: ReadFailure) -> MachineError {
+        MachineError::Stopped
+    }
 }
 
 impl SaleHandle {
@@ -190,7 +198,7 @@ impl SaleHandle {
 
     /// Requests the sale's part of a snapshot, taken after all earlier messages.
     pub(crate) async fn request_snapshot_part(&self) -> Result<oneshot::Receiver<SalePart>, ReadFailure> {
-        self.queue(Message::Inspect, Owner::snapshot_part).await
+        self.queue(Owner::snapshot_part).await
     }
 
     /// Like `request_snapshot_part`, but loads an archived sale first and waits for the result.
@@ -200,7 +208,7 @@ impl SaleHandle {
 
     /// Requests the sale's digest, taken after all earlier messages.
     pub(crate) async fn digest(&self) -> Result<oneshot::Receiver<u64>, ReadFailure> {
-        self.queue(Message::Inspect, |owner| owner.digest()).await
+        self.queue(|owner| owner.digest()).await
     }
 
     pub(crate) async fn restore(&self, part: SalePart) -> Result<(), ReadFailure> {
@@ -228,22 +236,14 @@ impl SaleHandle {
     }
 
     /// Queues a read, which runs after all earlier messages.
-    pub(super) async fn queue<T: Send + 'static>(
-        &self,
-        message: fn(Read) -> Message,
-        read: impl FnOnce(&mut Owner) -> T + Send + 'static,
-    ) -> Result<oneshot::Receiver<T>, ReadFailure> {
+    async fn queue<T: Send + 'static>(&self, read: fn(&mut Owner) -> T) -> Result<oneshot::Receiver<T>, ReadFailure> {
         let (reply, answer) = oneshot::channel();
-        let read = message(Box::new(move |owner| {
-            // The reader may have given up; nothing depends on it here.
-            let _ = reply.send(read(owner));
-        }));
-        self.send(read).await?;
+        // The reader may have given up.
+        self.send(Message::Inspect(Box::new(move |owner| drop(reply.send(read(owner)))))).await?;
         Ok(answer)
     }
 
-    async fn send(&self, message: Message) -> Result<(), ReadFailure> {
-        let result = self.shared.mailbox.send(message).await;
-        result.map_err(|_| ReadFailure::Stopped)
+    pub(super) async fn send(&self, message: Message) -> Result<(), ReadFailure> {
+        self.shared.mailbox.send(message).await.map_err(|_| ReadFailure::Stopped)
     }
 }

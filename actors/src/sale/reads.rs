@@ -4,6 +4,7 @@
 //! `Owner` is the actor's state. A sale is *frozen* after a panic, *archived* once it has finished and left memory, and
 //! *fenced* while a move to another group has stopped its writes.
 
+use std::any::Any;
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
 
@@ -14,13 +15,23 @@ use onsale_core::price::PurchaseOptions;
 use onsale_domain::Sale;
 use onsale_domain::money::Earnings;
 use onsale_domain::sale::HoldLookup;
+use tokio::sync::oneshot;
 
 use super::change_log::{ChangeFeed, WatchFailure, WatchedChange};
 use super::handle::{ReadFailure, SaleHandle};
-use super::message::Message;
+use super::message::{Message, Read};
 use super::owner::{Owner, State};
 use super::view::{Bookings, Exported, Remarks, SaleStats, SeatsView, Summary, seats_view};
 use super::waiting_room::{Proof, PublishedEvidence, QueuePositions, RoomReport, RoomSample};
+
+/// The result of a read. Its type is erased so that the code that carries it is compiled once, not for each closure.
+pub(super) type AnyValue = Box<dyn Any + Send>;
+
+type Query = Box<dyn FnOnce(&mut Owner) -> AnyValue + Send>;
+
+pub(super) fn downcast<T: 'static>(value: AnyValue) -> T {
+    *value.downcast().expect("a read returns the type of its closure")
+}
 
 impl SaleHandle {
     /// Reads this replica's state, which may be slightly stale. Call `read_barrier` first for a linearizable read.
@@ -75,21 +86,25 @@ impl SaleHandle {
     }
 
     /// Runs a closure in the actor, after loading the sale if it is archived.
-    pub(super) async fn query<T: Send + 'static>(
+    pub(super) fn query<T: Send + 'static>(
         &self,
         read: impl FnOnce(&mut Owner) -> T + Send + 'static,
-    ) -> Result<T, ReadFailure> {
-        let answer = self.queue(Message::Read, read).await?;
-        answer.await.map_err(|_| ReadFailure::Stopped)
+    ) -> impl Future<Output = Result<T, ReadFailure>> {
+        self.ask(Message::Read, Box::new(move |owner: &mut Owner| Box::new(read(owner)) as AnyValue))
     }
 
     /// Like `query`, but neither loads an archived sale nor delays its archiving.
-    pub(super) async fn inspect<T: Send + 'static>(
+    pub(super) fn inspect<T: Send + 'static>(
         &self,
         read: impl FnOnce(&mut Owner) -> T + Send + 'static,
-    ) -> Result<T, ReadFailure> {
-        let answer = self.queue(Message::Inspect, read).await?;
-        answer.await.map_err(|_| ReadFailure::Stopped)
+    ) -> impl Future<Output = Result<T, ReadFailure>> {
+        self.ask(Message::Inspect, Box::new(move |owner: &mut Owner| Box::new(read(owner)) as AnyValue))
+    }
+
+    async fn ask<T: 'static>(&self, message: fn(Read) -> Message, query: Query) -> Result<T, ReadFailure> {
+        let (reply, answer) = oneshot::channel();
+        self.send(message(replying(query, reply))).await?;
+        answer.await.map(downcast).map_err(|_| ReadFailure::Stopped)
     }
 
     /// Returns a hold, or how it ended.
@@ -209,6 +224,11 @@ impl SaleHandle {
         });
         changes.await.map_err(|_| WatchFailure::Stopped)?
     }
+}
+
+fn replying(query: Query, reply: oneshot::Sender<AnyValue>) -> Read {
+    // The reader may have given up.
+    Box::new(move |owner| drop(reply.send(query(owner))))
 }
 
 /// Lends a revised layout to readers without a copy.

@@ -2,11 +2,12 @@
 //! actor, and without loading an archived sale, which keeps four bytes for each reference.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, MutexGuard, PoisonError};
+use std::sync::{Arc, MutexGuard};
 
 use onsale_core::change::Fact;
 use onsale_domain::sale::extensions::Extensions;
 use onsale_domain::sale::references::fingerprint;
+use onsale_units::lock;
 
 use super::handle::{ReadFailure, SaleHandle, Shared};
 use super::owner::{Owner, State};
@@ -41,7 +42,7 @@ impl Fingerprints {
 
 impl Shared {
     pub(super) fn fingerprints(&self) -> MutexGuard<'_, Fingerprints> {
-        self.references.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.references)
     }
 }
 

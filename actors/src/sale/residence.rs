@@ -1,9 +1,10 @@
 //! Publishes which sales are archived, so that scans of all sales need not wake their actors.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 
 use super::archive::ArchivedSale;
 use super::handle::{SaleHandle, Shared};
@@ -28,13 +29,13 @@ impl InMemory {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<SaleId, usize>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
 impl Shared {
     pub(super) fn residence(&self) -> MutexGuard<'_, Residence> {
-        self.residence.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.residence)
     }
 }
 

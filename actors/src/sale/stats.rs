@@ -35,7 +35,7 @@ impl StatsReading {
 }
 
 impl SaleHandle {
-    /// Works like `stats`, but the result can be reused.
+    /// Works like `leader_stats`, but the result can be reused.
     pub async fn read_stats(&self) -> Result<Option<StatsReading>, ReadFailure> {
         self.inspect(|owner| owner.read_stats()).await
     }

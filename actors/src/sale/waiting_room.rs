@@ -92,11 +92,10 @@ pub(crate) struct RoomSample {
     pub room: RoomView,
     /// The recent admission rate, at which a new leader resumes.
     pub recent_rate: u64,
-    /// The number of recently admitted visitors.
-    pub let_in_lately: u64,
+    pub recently_admitted: u64,
     pub plan: Plan,
     /// The sale's load since the previous sample.
-    pub passed: LoadSample,
+    pub load: LoadSample,
 }
 
 impl RoomView {
@@ -179,7 +178,7 @@ impl Owner {
         let (sale, state) = self.room()?;
         let (plan, recent_rate) = (state.plan().clone(), state.resume_rate(sale.now_ms()));
         let recently_admitted = state.recently_admitted(sale.now_ms());
-        Some(RoomSample { room, recent_rate, let_in_lately: recently_admitted, plan, passed: self.meter.take() })
+        Some(RoomSample { room, recent_rate, recently_admitted, plan, load: self.meter.take() })
     }
 }
 

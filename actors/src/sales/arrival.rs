@@ -189,7 +189,7 @@ fn take_message(unread: &mut BytesMut) -> Option<Bytes> {
 impl RebuiltSale {
     fn read(message: Bytes) -> Result<RebuiltSale, String> {
         let head = log::GroupSnapshot::decode(message).map_err(|error| error.to_string())?;
-        let level = level::from_proto(head.log_level.as_ref()).map_err(|error| error.to_string())?;
+        let level = level::of_group(&head).map_err(|error| error.to_string())?;
         let [snapshot] = &head.sales[..] else {
             return Err("the copy does not start with exactly one sale".into());
         };

@@ -17,6 +17,7 @@ use futures::future::{BoxFuture, Shared};
 use futures::{FutureExt as _, TryStreamExt as _};
 use onsale_cluster::group::Group;
 use onsale_cluster::machine::{ByteStream, Captured, Committed, Encode, Machine, MachineError};
+use onsale_core::features::Feature;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_domain::command::CommandKind;
@@ -87,8 +88,7 @@ impl Registry {
             let digest = match self.digests.get(id) {
                 Some(cached) => cached.clone(),
                 None => {
-                    let pending = sale.digest().await.map_err(|_| MachineError::Stopped)?;
-                    let pending = pending.shared();
+                    let pending = sale.digest().await?.shared();
                     self.digests.insert(*id, pending.clone());
                     pending
                 }
@@ -174,11 +174,9 @@ impl GroupSales {
         scope: AuditScope,
         wanted: impl Fn(SaleId) -> bool,
     ) -> Result<Vec<(SaleId, Arc<AuditLog>)>, ReadFailure> {
-        let proof = self.handle.read_barrier().await;
-        proof.map_err(ReadFailure::Unproved)?;
+        self.handle.read_barrier().await?;
         let registry = self.registry.lock().await;
-        let deleted = registry.deleted.iter();
-        let deleted = deleted.filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
+        let deleted = registry.deleted.iter().filter(|(id, _)| scope != AuditScope::Undeleted && wanted(*id));
         let mut audit_logs: Vec<_> = deleted.cloned().collect();
         let live = registry.sales.values().filter(|sale| wanted(sale.id()));
         // Skip copies that a move has stopped (`fenced_by` is its number), because the sale may have advanced in
@@ -291,8 +289,7 @@ impl GroupSales {
         delivery.index = sale_index(registry.copies.get(sale).came_by, delivery.index);
         // Callers also wait for what this node proposed before it lost the leadership.
         let is_awaited = registry.term.is_some() || delivery.proposer == context.proposer;
-        let queued = handle.deliver(delivery, is_awaited, &context.active).await;
-        queued.map_err(|_| MachineError::Stopped)
+        Ok(handle.deliver(delivery, is_awaited, &context.active).await?)
     }
 
     /// Creates a sale. The outcome depends only on the venue and rules, so all replicas agree.
@@ -314,10 +311,8 @@ impl GroupSales {
             let organiser = Sale::named_organiser(name, hash_seed);
             (organiser.map_err(|_| invalid("venue"))?, Bytes::new())
         } else {
-            let plan = plan.as_ref().and_then(venue::from_proto);
-            let plan = plan.ok_or_else(|| invalid("venue"))?;
-            let sale_rules = sale_rules.as_ref().and_then(rules::from_proto);
-            let sale_rules = sale_rules.ok_or_else(|| invalid("rules"))?;
+            let plan = plan.as_ref().and_then(venue::from_proto).ok_or_else(|| invalid("venue"))?;
+            let sale_rules = sale_rules.as_ref().and_then(rules::from_proto).ok_or_else(|| invalid("rules"))?;
             let result = catch_unwind(AssertUnwindSafe(|| Sale::new(&plan, sale_rules, hash_seed, level)))
                 .map_err(|_| invalid("the sale's logic panicked"))?;
             let sale = result.map_err(|error| CreateFailure::Invalid(format!("{error:?}")))?;
@@ -348,18 +343,15 @@ impl GroupSales {
         let Some(handle) = registry.sales.get(&id).filter(|_| !is_fenced) else {
             return Ok(());
         };
-        let part = handle.loaded_part().await;
-        let part = part.map_err(|_| MachineError::Stopped)?;
+        let part = handle.loaded_part().await?;
         if part.body.is_unused() {
-            if onsale_core::features::Feature::PastPeriods.is_active_at(self.level.get()) {
-                let has_records = handle.read(|sale| sale.has_financial_records());
-                if has_records.await.map_err(|_| MachineError::Stopped)? {
-                    return Ok(());
-                }
+            if Feature::PastPeriods.is_active_at(self.level.get())
+                && handle.read(|sale| sale.has_financial_records()).await?
+            {
+                return Ok(());
             }
-            let audit_logs = handle.read(move |sale| sale.final_audit_log(at_ms, principal));
-            let audit_logs = audit_logs.await.map_err(|_| MachineError::Stopped)?;
-            registry.deleted.add(id, audit_logs);
+            let audit_log = handle.read(move |sale| sale.final_audit_log(at_ms, principal)).await?;
+            registry.deleted.add(id, audit_log);
             // The vault holds personal data, which must now be removed from the log and snapshots too.
             if part.body.has_vault() {
                 self.erased_index.store(index, Ordering::Release);
@@ -390,13 +382,11 @@ impl GroupSales {
             self.remove(&mut registry, id);
         }
         registry.copies = Copies::from_proto(&moved, arrivals, &self.sales);
-        let has_moves = !registry.copies.is_empty();
-        self.has_moves.store(has_moves, Ordering::Release);
+        self.has_moves.store(!registry.copies.is_empty(), Ordering::Release);
         for part in parts {
             match registry.sales.get(&part.sale).cloned() {
                 Some(handle) => {
-                    let restored = handle.restore(part).await;
-                    restored.map_err(|_| MachineError::Stopped)?;
+                    handle.restore(part).await?;
                     self.publish_fence(&registry, &handle).await?;
                 }
                 None => {
@@ -443,8 +433,7 @@ impl GroupSales {
         let handle =
             spawn(args, context, Arc::clone(&self.handle), supervisor).await.map_err(|_| MachineError::Stopped)?;
         if let Some(term) = self.sales_term(registry) {
-            let result = handle.set_leader_term(Some(term)).await;
-            result.map_err(|_| MachineError::Stopped)?;
+            handle.set_leader_term(Some(term)).await?;
         }
         registry.sales.insert(handle.id(), handle.clone());
         registry.recency.clear();
@@ -471,8 +460,7 @@ fn check_kinds(records: &[u8]) -> Result<bool, String> {
 }
 
 fn check_kind(number: u32) -> Result<(), String> {
-    let kind = u8::try_from(number).ok().and_then(CommandKind::from_number);
-    match kind {
+    match u8::try_from(number).ok().and_then(CommandKind::from_number) {
         Some(_) => Ok(()),
         None => Err(format!("a command of kind {number}: {NEWER_VERSION_ERROR}")),
     }
@@ -524,8 +512,7 @@ impl Machine for GroupSales {
         // Ask every actor for its state while the registry is locked, so that all capture the same log position.
         let mut parts = Vec::with_capacity(registry.sales.len());
         for sale in registry.sales.values() {
-            let part = sale.request_snapshot_part().await;
-            parts.push(part.map_err(|_| MachineError::Stopped)?);
+            parts.push(sale.request_snapshot_part().await?);
         }
         Ok(Box::pin(async move {
             let mut images = Vec::with_capacity(parts.len());
@@ -593,8 +580,7 @@ impl Machine for GroupSales {
     /// Lists the sales that the group will have once the `unapplied` entries are applied.
     async fn inventory(&self, unapplied: Vec<Bytes>) -> Inventory {
         let mut forecast = Forecast::new(&*self.registry.lock().await);
-        let entries = unapplied.into_iter().flat_map(log::Entry::decode);
-        for part in entries.flat_map(|entry| entry.parts) {
+        for part in unapplied.into_iter().flat_map(log::Entry::decode).flat_map(|entry| entry.parts) {
             forecast.apply(part);
         }
         forecast.inventory()

@@ -31,8 +31,7 @@ pub struct Sweep<T> {
 /// Returns the groups that this node leads.
 pub fn led_groups(cluster: &Cluster) -> BTreeSet<GroupId> {
     let (map, node) = (cluster.map(), Some(cluster.node_id()));
-    let groups = map.groups.keys().copied();
-    groups.filter(|it| cluster.leader(*it) == node).collect()
+    map.groups.keys().copied().filter(|it| cluster.leader(*it) == node).collect()
 }
 
 impl Scope {

@@ -240,7 +240,7 @@ fn unresponsive_event_aborts_the_purchase_and_restores_hold_deadlines(level: u32
 
     // Event 2 is deleted before it responds.
     let end = if Feature::Protocol.is_active_at(level) {
-        sim.sales[0].next_batch(SaleId(0), SaleId(2)).acknowledgement(true)
+        sim.sales[0].protocol().next_batch(SaleId(0), SaleId(2)).acknowledgement(true)
     } else {
         let step = sim.sales[0].next_season_step(ORDER).expect("is due");
         let end = step.conclude(&[StepReply::Done, StepReply::Gone], sim.now_ms);

@@ -107,7 +107,7 @@ pub fn run(data: &[u8]) {
     let key = IdempotencyKey(7);
     match usize::from(*kind) % BODIES.len() {
         0 => check(read::<CreateEvent<'_>>(&body), |event| {
-            let event = event.into_event(key, &body, false)?;
+            let event = event.into_event(key, &body)?;
             let plan = event.plan.as_ptr() as usize;
             let start = body.as_ptr() as usize;
             assert!((start..=start + body.len()).contains(&plan), "the plan must borrow from the body");

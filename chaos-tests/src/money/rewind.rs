@@ -133,6 +133,6 @@ impl Simulation {
         let mut charges = payments.iter().flatten().flat_map(|it| &it.charges);
         let recorded =
             charges.find(|it| it.provider.is(key.provider) && it.charge.reference.as_bytes() == key.reference);
-        providers.gaps(provider, (&status, &record.report()), recorded).map_err(|error| error.to_string())
+        providers.gaps(provider, &status, &record.report(), recorded).map_err(|error| error.to_string())
     }
 }

@@ -24,7 +24,7 @@ fn due_updates(organiser: &Organiser, event: SaleId, sale: &Sale) -> Vec<Service
     let (mirror, known) = GetChecksums { event, first_block: 0 }.run(organiser);
     let changed = sale.changed_blocks(0..u32::MAX, &known).into_iter();
     let blocks = changed.flat_map(|it| it.with_keys(|_, envelope| Ok::<_, Infallible>(Some(key_of(envelope)))));
-    updates(event, (mirror, &known), blocks.collect(), sale.erased_envelopes()).0
+    updates(event, mirror, &known, blocks.collect(), sale.erased_envelopes()).0
 }
 
 fn all(organiser: &Organiser) -> Vec<Customer> {

@@ -117,9 +117,13 @@ impl RootAuditLog {
     /// Decodes the audit log from the root group's snapshot.
     pub fn decode(snapshot: Bytes) -> Result<RootAuditLog, prost::DecodeError> {
         let AuditSnapshot { records, secret } = AuditSnapshot::decode(snapshot)?;
-        let mut log = RootAuditLog { secret: secret.as_ref().try_into().ok(), ..RootAuditLog::default() };
+        Ok(RootAuditLog::from_records(secret.as_ref().try_into().ok(), records))
+    }
+
+    pub fn from_records(secret: Option<[u8; 32]>, records: Vec<AuditRecord>) -> RootAuditLog {
+        let mut log = RootAuditLog { secret, ..RootAuditLog::default() };
         records.into_iter().for_each(|record| log.push(record));
-        Ok(log)
+        log
     }
 }
 

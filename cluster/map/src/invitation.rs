@@ -49,7 +49,6 @@ impl Map {
 
     /// Consumes an invitation. Only one of two concurrent attempts succeeds.
     pub(super) fn take_invitation(&mut self, take: &pb::TakeInvitation) -> Result<(), MapRejection> {
-        let removed = self.invitations.remove(&take.id);
-        removed.map(|_| ()).ok_or(MapRejection::UnknownInvitation)
+        self.invitations.remove(&take.id).map(|_| ()).ok_or(MapRejection::UnknownInvitation)
     }
 }

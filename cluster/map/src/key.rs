@@ -121,8 +121,7 @@ impl Map {
     }
 
     pub(super) fn revoke_key(&mut self, revoke: &pb::RevokeKey) -> Result<(), MapRejection> {
-        let removed = self.keys.remove(&revoke.key_id);
-        removed.ok_or(MapRejection::UnknownKey)?;
+        self.keys.remove(&revoke.key_id).ok_or(MapRejection::UnknownKey)?;
         self.end_derived_access();
         Ok(())
     }

@@ -39,12 +39,10 @@ impl Map {
         let accounts = self.payment_accounts.values_mut();
         let mail_servers = self.mail_servers.values_mut();
         let providers = self.identity_providers.values_mut();
-        let users = self.keys.values_mut();
-        let factors = users.filter_map(|it| it.access.as_mut()?.second_factor.as_mut());
+        let factors = self.keys.values_mut().filter_map(|it| it.access.as_mut()?.second_factor.as_mut());
         let emails = self.owner_emails.values_mut();
         let former_servers = emails.flat_map(|it| &mut Arc::make_mut(it).unsent).flat_map(|it| &mut it.servers);
-        let webhooks = self.webhooks.values_mut();
-        let webhooks = webhooks.filter(|it| is_old(&it.sealed_secrets));
+        let webhooks = self.webhooks.values_mut().filter(|it| is_old(&it.sealed_secrets));
         // Accounts are filtered early so that `make_mut` clones only the one that changes.
         let secrets = accounts
             .filter(|it| is_old(&it.encrypted_secrets))

@@ -5,7 +5,7 @@
 //! supports it. The level is stored in the cluster map, and also in each group's log, because each log has its own
 //! order. Entries before that point keep their old behaviour, on every replica and after every restart.
 
-use onsale_log::v1::LogLevel;
+use onsale_log::v1::{GroupSnapshot, LogLevel};
 
 /// A log level. A cluster's level never decreases.
 pub type Level = u32;
@@ -81,6 +81,10 @@ pub fn from_proto(stored: Option<&LogLevel>) -> Result<Level, UnsupportedLevel> 
         }
         Some(LogLevel { level, release: _ }) => Ok(FIRST.max(*level)),
     }
+}
+
+pub fn of_group(group: &GroupSnapshot) -> Result<Level, UnsupportedLevel> {
+    from_proto(group.log_level.as_ref())
 }
 
 /// Encodes a level. The first is omitted, so that the first release sees no unknown field.

@@ -4,6 +4,7 @@
 mod assignment;
 mod audit_log;
 mod backup;
+mod collect;
 mod comparison;
 mod derived_access;
 mod feature_flag;
@@ -50,6 +51,7 @@ use std::sync::Arc;
 
 pub use assignment::{Assignment, MOVES_MAX, Move, MoveStage, index_in_group, sale_index};
 pub use audit_log::{RootAuditLog, draft_audit_record};
+pub use collect::CollectMap;
 pub use feature_flag::{BUCKETS, FEATURE_FLAGS_MAX};
 pub use group::Placement;
 pub use hall::Halls;
@@ -61,7 +63,7 @@ pub use listing::Listing;
 pub use node::{NodeEntry, NodeState};
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{
-    LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease, PutSeriesMember,
+    self as pb, LogLevel, PutBrake, PutIdentityProvider, PutMailServer, PutPaymentAccount, PutRelease, PutSeriesMember,
 };
 pub use partner::Partner;
 pub use pass_key::PassKey;
@@ -135,25 +137,25 @@ pub struct Map {
     /// The accounts that each sale offers instead of its organiser's default.
     pub payment_bindings: BTreeMap<u64, Vec<String>>,
     /// The state of each payment account's comparison with its provider, by name.
-    pub comparisons: BTreeMap<String, Arc<onsale_log::v1::ProviderComparison>>,
+    pub comparisons: BTreeMap<String, Arc<pb::ProviderComparison>>,
     /// The IBANs that an operator has named as the platform's. Any other belongs to the organiser that uses it.
     pub platform_ibans: BTreeSet<String>,
     /// The emails about changes to where money or email goes, by ID.
-    pub owner_emails: BTreeMap<u64, Arc<onsale_log::v1::OwnerEmails>>,
+    pub owner_emails: BTreeMap<u64, Arc<pb::OwnerEmails>>,
     /// The partners' own webhooks, by ID.
-    pub webhooks: BTreeMap<String, Arc<onsale_log::v1::PartnerWebhook>>,
+    pub webhooks: BTreeMap<String, Arc<pb::PartnerWebhook>>,
     /// The latest rehearsals, by sale.
-    pub rehearsals: BTreeMap<u64, Arc<onsale_log::v1::PutRehearsal>>,
-    pub keyring: Option<onsale_log::v1::Keyring>,
-    pub backup: Option<onsale_log::v1::PutBackup>,
-    pub saved_recovery_file: Option<onsale_log::v1::SavedRecoveryFile>,
-    pub sales_clearance: onsale_log::v1::SalesClearance,
+    pub rehearsals: BTreeMap<u64, Arc<pb::PutRehearsal>>,
+    pub keyring: Option<pb::Keyring>,
+    pub backup: Option<pb::PutBackup>,
+    pub saved_recovery_file: Option<pb::SavedRecoveryFile>,
+    pub sales_clearance: pb::SalesClearance,
     /// Distinguishes two restores of one backup, which use the same log indices. It is random, or 0.
     pub restore_id: u64,
     /// The last restore, recovery or forced takeover.
-    pub recovery: Option<Arc<onsale_log::v1::Recovery>>,
+    pub recovery: Option<Arc<pb::Recovery>>,
     /// The lock of the last rollout, unless that has released it. It may have expired.
-    pub rollout_lock: Option<onsale_log::v1::RolloutLock>,
+    pub rollout_lock: Option<pb::RolloutLock>,
     /// The number of accepted changes.
     pub version: u64,
     /// See [`Map::has_removed`].
@@ -205,9 +207,9 @@ impl Map {
             Change::PutRelease(put) => self.put_flag(put),
             Change::DropMigrated(drop) => self.drop_migrated(&drop.organiser),
             // An organiser's actor copies these records, so a later change would be lost.
-            Change::AppendToTill(onsale_log::v1::Till { organiser, .. })
-            | Change::PutHall(onsale_log::v1::PutHall { organiser, .. })
-            | Change::RemoveHall(onsale_log::v1::RemoveHall { organiser, .. })
+            Change::AppendToTill(pb::Till { organiser, .. })
+            | Change::PutHall(pb::PutHall { organiser, .. })
+            | Change::RemoveHall(pb::RemoveHall { organiser, .. })
                 if self.has_actor_for(organiser) =>
             {
                 Err(MapRejection::EpochMoved)

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use onsale_log::v1::{BindPaymentAccounts, PutPaymentAccount};
 
+use super::sellers::set_member;
 use super::{Map, MapRejection};
 
 /// The limit for each organiser.
@@ -11,11 +12,7 @@ const ACCOUNTS_MAX: usize = 20;
 
 impl Map {
     pub(super) fn set_iban_holder(&mut self, set: &onsale_log::v1::SetIbanHolder) -> Result<(), MapRejection> {
-        if set.is_platform {
-            self.platform_ibans.insert(set.iban.clone());
-        } else {
-            self.platform_ibans.remove(&set.iban);
-        }
+        set_member(&mut self.platform_ibans, set.iban.clone(), set.is_platform);
         Ok(())
     }
 
@@ -39,8 +36,7 @@ impl Map {
         }
         if put.kind.is_empty() {
             // A platform account must outlive the connected accounts that name it.
-            let mut accounts = self.payment_accounts.values();
-            if accounts.any(|it| it.platform == put.name) {
+            if self.payment_accounts.values().any(|it| it.platform == put.name) {
                 return Err(MapRejection::PaymentPlatformInUse);
             }
             self.payment_accounts.remove(&put.name);

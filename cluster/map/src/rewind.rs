@@ -5,12 +5,13 @@
 //! rules.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::fmt::Debug;
 use std::sync::Arc;
 
 use onsale_log::v1 as pb;
 
 use super::{ApiKey, Listing, Map, SaleEntry, SaleState, Uploads};
-use crate::{GroupId, level};
+use crate::{CollectMap as _, GroupId, level};
 
 /// The changes after the restore point, and what the restore did with them.
 #[derive(Debug, Default)]
@@ -205,8 +206,7 @@ impl Map {
         let [old, last] = [&*halls, &later.halls].map(|halls| halls.of(None).map(|hall| (&hall.id, hall)));
         for id in changed(old, last) {
             // A hall that has moved to its organiser was not deleted.
-            let deleted = halls.get(id);
-            let deleted = deleted.filter(|hall| !later.has_actor_for(&hall.organiser));
+            let deleted = halls.get(id).filter(|hall| !later.has_actor_for(&hall.organiser));
             let hall = later.halls.get(id).or(deleted);
             let note = hall.map(|hall| format!("undone: hall {:?} ({id})", hall.name));
             report.notes.extend(note);
@@ -256,13 +256,13 @@ impl Map {
 }
 
 impl RewindReport {
-    fn note_kept(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+    fn note_kept(&mut self, kind: &str, names: impl IntoIterator<Item: Debug>) {
         for name in names {
             self.notes.push(format!("kept: {kind} {name:?}"));
         }
     }
 
-    fn note_undone(&mut self, kind: &str, names: impl IntoIterator<Item: std::fmt::Debug>) {
+    fn note_undone(&mut self, kind: &str, names: impl IntoIterator<Item: Debug>) {
         for name in names {
             self.notes.push(format!("undone: {kind} {name:?}"));
         }
@@ -271,7 +271,7 @@ impl RewindReport {
     /// Replaces a table with its later version, and notes each difference as kept.
     fn keep<K, V>(&mut self, kind: &str, table: &mut BTreeMap<K, V>, later: &BTreeMap<K, V>)
     where
-        K: Ord + Clone + std::fmt::Debug,
+        K: Ord + Clone + Debug,
         V: PartialEq + Clone,
     {
         self.note_kept(kind, changed(&*table, later));
@@ -404,8 +404,7 @@ impl RewindReport {
                 }
                 _ => {
                     let staff = if key.operator { "an operator" } else { "staff" };
-                    let partner = later.partners.get(&key.partner);
-                    let owner = partner.map_or(staff, |it| &it.name);
+                    let owner = later.partners.get(&key.partner).map_or(staff, |it| &it.name);
                     self.notes
                         .push(format!("key {id} of {owner} was created later and is not restored. Create a new key"));
                 }
@@ -478,7 +477,7 @@ fn changed<K: Ord, V: PartialEq>(
     old: impl IntoIterator<Item = (K, V)>,
     later: impl IntoIterator<Item = (K, V)>,
 ) -> std::vec::IntoIter<K> {
-    let (mut old, mut keys) = (BTreeMap::from_iter(old), Vec::new());
+    let (mut old, mut keys) = (old.into_iter().collect_map(), Vec::new());
     for (key, value) in later {
         if old.remove(&key) != Some(value) {
             keys.push(key);

@@ -143,8 +143,7 @@ impl Map {
 
     pub(super) fn describe_sale(&mut self, describe: &pb::DescribeSale) -> Result<(), MapRejection> {
         let pb::DescribeSale { sale_id, name, venue, organiser, starts_at_ms, details } = describe;
-        let sale = self.sales.get_mut(sale_id);
-        let sale = sale.ok_or(MapRejection::UnknownSale)?;
+        let sale = self.sales.get_mut(sale_id).ok_or(MapRejection::UnknownSale)?;
         sale.name.clone_from(name);
         let old_organiser = std::mem::replace(&mut sale.organiser, organiser.clone());
         let details = details.clone().unwrap_or_default();
@@ -169,8 +168,7 @@ impl Map {
 
     /// Stores the date and place that a sale has decided, unless the map has a later version.
     pub fn schedule_sale(&mut self, schedule: &pb::ScheduleSale) -> Result<(), MapRejection> {
-        let sale = self.sales.get_mut(&schedule.sale_id);
-        let sale = sale.ok_or(MapRejection::UnknownSale)?;
+        let sale = self.sales.get_mut(&schedule.sale_id).ok_or(MapRejection::UnknownSale)?;
         let details = schedule.details.clone().unwrap_or_default();
         if details.version >= sale.details.version {
             sale.set_date_and_place(&schedule.venue, schedule.starts_at_ms, details);
@@ -187,8 +185,7 @@ impl Map {
     }
 
     pub(super) fn set_test_mode(&mut self, set: &pb::SetTestMode) -> Result<(), MapRejection> {
-        let sale = self.sales.get_mut(&set.sale_id);
-        sale.ok_or(MapRejection::UnknownSale)?.test_mode = set.test_mode;
+        self.sales.get_mut(&set.sale_id).ok_or(MapRejection::UnknownSale)?.test_mode = set.test_mode;
         Ok(())
     }
 
@@ -212,8 +209,7 @@ impl Map {
 
     pub(super) fn set_sale_state(&mut self, set: &pb::SetSaleState) -> Result<(), MapRejection> {
         let state = SaleState::from_proto(set.state())?;
-        let sale = self.actor_mut(set.sale_id);
-        let sale = sale.ok_or(MapRejection::UnknownSale)?;
+        let sale = self.actor_mut(set.sale_id).ok_or(MapRejection::UnknownSale)?;
         if state < sale.state {
             return Err(MapRejection::BadSaleState);
         }

@@ -2,6 +2,7 @@
 
 use onsale_log::v1 as pb;
 
+use super::sellers::set_member;
 use super::{ApiKey, Map, MapRejection};
 
 impl ApiKey {
@@ -23,11 +24,7 @@ pub fn differs_only_by_attempts(one: &pb::PutKey, other: &pb::PutKey) -> bool {
 
 impl Map {
     pub(super) fn require_second_factor(&mut self, put: &pb::RequireSecondFactor) -> Result<(), MapRejection> {
-        if put.is_required {
-            self.second_factor_teams.insert(put.organiser.clone());
-        } else {
-            self.second_factor_teams.remove(&put.organiser);
-        }
+        set_member(&mut self.second_factor_teams, put.organiser.clone(), put.is_required);
         Ok(())
     }
 

@@ -170,7 +170,7 @@ impl Map {
     }
 }
 
-fn set_member<T: Ord>(set: &mut BTreeSet<T>, value: T, is_member: bool) {
+pub(super) fn set_member<T: Ord>(set: &mut BTreeSet<T>, value: T, is_member: bool) {
     if is_member {
         set.insert(value);
     } else {

@@ -112,8 +112,7 @@ impl Fencing {
     }
 
     pub fn is_expelled(&self, node: NodeId, incarnation: u64) -> bool {
-        let mut expelled = self.expelled.iter();
-        expelled.any(|dir| dir.node == node && [0, incarnation].contains(&dir.incarnation))
+        self.expelled.iter().any(|dir| dir.node == node && [0, incarnation].contains(&dir.incarnation))
     }
 
     pub fn expelled_dirs(&self) -> crate::DataDirs {
@@ -142,8 +141,7 @@ impl Map {
     }
 
     pub fn absent(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let described = self.descriptions.keys().copied();
-        described.filter(|node| self.is_absent(*node))
+        self.descriptions.keys().copied().filter(|node| self.is_absent(*node))
     }
 
     pub fn is_standby(&self, node: NodeId) -> bool {
@@ -152,8 +150,7 @@ impl Map {
     }
 
     pub fn standbys(&self) -> impl Iterator<Item = NodeId> + '_ {
-        let nodes = self.nodes.keys().copied();
-        nodes.filter(|node| self.is_standby(*node))
+        self.nodes.keys().copied().filter(|node| self.is_standby(*node))
     }
 
     /// Returns whether a node counts towards a majority of all nodes. Standbys and absent nodes do not, because sales

@@ -215,7 +215,7 @@ impl Map {
             restore_id,
             rollout_lock,
             recovery: recovery.map(Into::into),
-            reference_salt: bytes::Bytes::copy_from_slice(&reference_salt),
+            reference_salt: Bytes::copy_from_slice(&reference_salt),
             platform_ibans: platform_ibans.into_iter().collect(),
             second_factor_teams: second_factor_teams.into_iter().collect(),
             removed_nodes: removed_nodes.into_iter().collect(),
@@ -254,15 +254,13 @@ impl Map {
             let state = SaleState::from_proto(placed.state()).map_err(invalid)?;
             let sale = placed.sale.as_ref();
             let sale = sale.ok_or_else(|| BadMapSnapshot("a state refers to an unknown sale".into()))?;
-            let sale = SaleEntry::from_proto(sale, state);
-            map.insert_actor(sale);
+            map.insert_actor(SaleEntry::from_proto(sale, state));
         }
         for change in &assignments {
             map.put_assignment(change).map_err(invalid)?;
         }
         for put in &partners {
-            let partner = Partner::from_proto(put).map_err(invalid)?;
-            map.partners.insert(partner.id, partner);
+            map.put_partner(put).map_err(invalid)?;
         }
         for put in &keys {
             let key = ApiKey::from_proto(put).map_err(invalid)?;

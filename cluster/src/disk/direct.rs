@@ -67,8 +67,7 @@ fn reopen(file: &fs::File) -> Option<fs::File> {
 
     let path = format!("/proc/self/fd/{}", file.as_raw_fd());
     let flags = OFlags::RDWR | OFlags::DIRECT | OFlags::CLOEXEC;
-    let opened = rustix::fs::open(path, flags, Mode::empty());
-    opened.ok().map(fs::File::from)
+    rustix::fs::open(path, flags, Mode::empty()).ok().map(fs::File::from)
 }
 
 #[cfg(not(target_os = "linux"))]

@@ -8,7 +8,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use async_trait::async_trait;
@@ -16,6 +16,7 @@ use rand::rngs::StdRng;
 use rand::{RngExt, SeedableRng};
 
 use super::{Disk, File};
+use crate::mutex::lock;
 use inode::{Inode, SECTOR};
 
 mod inode;
@@ -169,8 +170,7 @@ impl MemoryDisk {
     /// Returns whether a power failure now could lose or tear a write.
     pub fn has_unsynced(&self) -> bool {
         let medium = self.lock();
-        let mut inodes = medium.names.values();
-        inodes.any(|inode| lock(inode).is_dirty())
+        medium.names.values().any(|inode| lock(inode).is_dirty())
     }
 
     /// Returns the file names in sorted order.
@@ -310,8 +310,7 @@ impl Disk for Attached {
     async fn open(&self, name: &str) -> io::Result<Arc<dyn File>> {
         let mut medium = self.medium().await;
         medium.call(Call::Other)?;
-        let inode = medium.names.get(name).cloned();
-        Ok(self.file(inode.ok_or(io::ErrorKind::NotFound)?))
+        Ok(self.file(medium.names.get(name).cloned().ok_or(io::ErrorKind::NotFound)?))
     }
 
     async fn rename(&self, from: &str, to: &str) -> io::Result<()> {
@@ -436,9 +435,4 @@ impl File for AttachedFile {
         lock(&self.inode).truncate(len);
         Ok(())
     }
-}
-
-/// Ignores poisoning, because a panic elsewhere leaves the bytes intact.
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

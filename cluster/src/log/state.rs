@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use onsale_map::{GroupId, ROOT_GROUP};
 use tokio::sync::{Notify, watch};
@@ -17,6 +17,7 @@ use super::mark::Mark;
 use super::metrics::LogMetrics;
 use super::segment::Segment;
 use crate::components::Halt;
+use crate::mutex::lock;
 use crate::types::{Entry, LogId, Vote};
 
 /// The root group is rarely compacted, and its followers are rarely behind. Without a limit of its own, the cache would
@@ -42,7 +43,7 @@ impl Shared {
 
     pub fn lock(&self) -> MutexGuard<'_, State> {
         // Ignore poisoning, so that other threads can still respond to their callers after a panic.
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
     /// Marks the log as permanently failed. The caller must fail the waiting requests, and then halt the node.

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_log::peer::v1 as pb;
@@ -16,6 +16,7 @@ use tonic::Streaming;
 
 use super::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use super::introduction::IdentityInterceptor;
+use crate::mutex::lock;
 
 /// The capacity of the outgoing queue.
 const OUT_FRAMES: usize = 128;
@@ -204,7 +205,7 @@ impl Connection {
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Waiting> {
         // No code under this lock panics half-way through a change.
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.waiting)
     }
 }
 

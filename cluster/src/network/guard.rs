@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 use std::future::{Ready, ready};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll};
 use std::time::Duration;
 
@@ -21,6 +21,7 @@ use super::secret::PeerSecret;
 use crate::bugs::{Bug, planted};
 use crate::components::ClientIdentity;
 use crate::data_dir::{DataDir, Identity};
+use crate::mutex::lock;
 use crate::root::machine::SharedMap;
 
 /// The only rpc that is served regardless of its addressee, because nodes use it to learn each other's identities.
@@ -40,17 +41,17 @@ impl Misaddressed {
     /// Returns the last call that has not expired. This reads no clock, because the simulator checks readiness from
     /// outside the node, where time stands still.
     pub(crate) fn last(&self) -> Option<MisaddressedCall> {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        *lock(&self.0)
     }
 
     /// Forgets a call older than `limit`. Peers that still expect another data directory keep calling.
     pub(crate) fn expire(&self, limit: Duration) {
-        let mut last = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = lock(&self.0);
         last.take_if(|last| last.at.elapsed() >= limit);
     }
 
     fn record(&self, call: MisaddressedCall) {
-        *self.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(call);
+        *lock(&self.0) = Some(call);
     }
 }
 
@@ -110,7 +111,7 @@ impl Callers {
     }
 
     fn lock(&self) -> MutexGuard<'_, BTreeMap<Identity, Vec<Caller>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

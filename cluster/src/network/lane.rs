@@ -1,7 +1,7 @@
 //! A lane is a stream to one peer that reconnects on demand. It backs off after a failed attempt, and callers fail
 //! immediately during the backoff instead of queueing.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use tokio::time::Instant;
 
@@ -9,6 +9,7 @@ use super::connection::{Connection, LaneError};
 use super::dialer::{Address, Dialer};
 use super::introduction::IdentityInterceptor;
 use super::peers::DialContext;
+use crate::mutex::lock;
 
 pub(crate) struct Lane {
     dialer: Dialer,
@@ -95,7 +96,7 @@ impl Lane {
     }
 
     fn slot(&self) -> std::sync::MutexGuard<'_, Option<Arc<Connection>>> {
-        self.open.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.open)
     }
 }
 

@@ -3,7 +3,7 @@
 
 use std::io;
 use std::pin::Pin;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, ready};
 
 use async_trait::async_trait;
@@ -14,6 +14,7 @@ use tokio::sync::watch;
 use tokio::time::Instant;
 
 use crate::components::{Incoming, Io, Net};
+use crate::mutex::lock;
 
 pub(crate) struct Liveness {
     /// Its lock also orders the changes of `is_silent`.
@@ -71,7 +72,7 @@ impl Liveness {
     }
 
     fn lock(&self) -> MutexGuard<'_, Instant> {
-        self.heard_at.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.heard_at)
     }
 }
 

@@ -2,7 +2,7 @@
 //! *lanes*: dedicated Raft connections, one for log entries and one for control messages.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 use std::time::Duration;
 
 use onsale_log::peer::v1 as pb;
@@ -19,6 +19,7 @@ use super::introduction::IdentityInterceptor;
 use super::lane::Lane;
 use super::liveness::{Liveness, OnSilence};
 use crate::data_dir::{DataDir, Identity};
+use crate::mutex::lock;
 
 /// A channel to a peer that adds this node's identity and the shared secret to every request.
 pub type PeerChannel = InterceptedService<Channel, IdentityInterceptor>;
@@ -37,7 +38,7 @@ impl DialContext {
     /// do not retry in lockstep.
     pub(crate) fn backoff(&self, failed: u32) -> Duration {
         let max_ms = 50u64 << failed.saturating_sub(1).min(4);
-        let mut rng = self.rng.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut rng = lock(&self.rng);
         Duration::from_millis(max_ms / 2 + rng.random_range(0..=max_ms / 2))
     }
 }
@@ -95,13 +96,13 @@ impl Peers {
     }
 
     pub(crate) fn liveness(&self, node: NodeId) -> Arc<Liveness> {
-        let mut all = self.liveness.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = lock(&self.liveness);
         all.entry(node).or_default().clone()
     }
 
     /// Records a lane that a peer has opened to this node, until the result is dropped.
     pub(crate) fn track_inbound(&self, from: NodeId) -> Arc<NodeId> {
-        let mut inbound = self.inbound.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut inbound = lock(&self.inbound);
         inbound.retain(|lane| lane.strong_count() > 0);
         let lane = Arc::new(from);
         inbound.push(Arc::downgrade(&lane));
@@ -109,9 +110,8 @@ impl Peers {
     }
 
     pub(crate) fn has_inbound(&self, from: NodeId) -> bool {
-        let inbound = self.inbound.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut open_lanes = inbound.iter().filter_map(Weak::upgrade);
-        open_lanes.any(|lane| *lane == from)
+        let inbound = lock(&self.inbound);
+        inbound.iter().filter_map(Weak::upgrade).any(|lane| *lane == from)
     }
 
     pub(crate) fn backoff(&self, failed: u32) -> Duration {
@@ -130,7 +130,7 @@ impl Peers {
     }
 
     fn link_to(&self, id: Identity, address: &str, is_authoritative: bool) -> Arc<PeerLink> {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = lock(&self.links);
         let address = match links.get(&id) {
             Some(link) if !is_authoritative || *link.address.get() == address => {
                 return link.clone();
@@ -187,8 +187,7 @@ impl Peers {
     ) -> Result<pb::MeetResponse, HandshakeError> {
         let dialing = &self.dialing;
         let handshake = async {
-            let channel = dialing.dialer.connect(address).await;
-            let channel = channel.map_err(HandshakeError)?;
+            let channel = dialing.dialer.connect(address).await.map_err(HandshakeError)?;
             let introduction = dialing.introduction.for_handshake();
             let mut client = PeerServiceClient::with_interceptor(channel, introduction);
             let request = pb::MeetRequest {
@@ -208,7 +207,7 @@ impl Peers {
 
     /// Closes every lane, for shutdown.
     pub(crate) fn close(&self) {
-        let mut links = self.links.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut links = lock(&self.links);
         for link in links.values() {
             link.close();
         }

@@ -2,10 +2,12 @@
 //!
 //! A replica that has just granted a pre-vote asks for none. If two requests cross, the higher node ID goes on.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use onsale_map::NodeId;
 use tokio::time::{Duration, Instant};
+
+use crate::mutex::lock;
 
 pub(crate) struct Rivals {
     /// How long a rival has to ask for the real vote.
@@ -20,12 +22,12 @@ impl Rivals {
     }
 
     pub(crate) fn record_grant(&self, candidate: NodeId) {
-        *self.granted.lock().unwrap_or_else(PoisonError::into_inner) = Some((candidate, Instant::now()));
+        *lock(&self.granted) = Some((candidate, Instant::now()));
     }
 
     /// Returns the candidate that has just got this replica's pre-vote.
     pub(super) fn current(&self) -> Option<NodeId> {
-        let granted = *self.granted.lock().unwrap_or_else(PoisonError::into_inner);
+        let granted = *lock(&self.granted);
         let (candidate, at) = granted?;
         (at.elapsed() < self.head_start).then_some(candidate)
     }

@@ -40,8 +40,7 @@ impl PeerSecret {
     }
 
     fn is_isolated(&self) -> bool {
-        let isolation = self.isolation.as_ref();
-        isolation.is_some_and(|current| current.get() < level::SERVED)
+        self.isolation.as_ref().is_some_and(|current| current.get() < level::SERVED)
     }
 
     pub(super) fn attach(&self, metadata: &mut MetadataMap) {

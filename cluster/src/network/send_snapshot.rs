@@ -45,8 +45,7 @@ pub(crate) async fn send(
     meta: SnapshotMeta,
     file: SnapshotFile,
 ) -> Result<Vote, SendError> {
-    let channel = peers.dialing.dialer.connect(&link.address.get()).await;
-    let channel = channel.map_err(SendError::Unreachable)?;
+    let channel = peers.dialing.dialer.connect(&link.address.get()).await.map_err(SendError::Unreachable)?;
     let mut client = PeerServiceClient::with_interceptor(channel, link.introduction.clone());
     let (chunks, stream) = mpsc::channel(CHUNKS_AHEAD);
     let header = pb::SnapshotHeader {

@@ -91,8 +91,7 @@ impl PeerService for PeerServer {
     ) -> Result<Response<pb::ListLedGroupsResponse>, Status> {
         let digest_request = request.into_inner().digests;
         let electable = self.replicas.electable();
-        let led_groups = self.replicas.led_groups().into_iter();
-        let groups = led_groups.map(|led| pb::LedGroup {
+        let groups = self.replicas.led_groups().into_iter().map(|led| pb::LedGroup {
             group_id: led.group,
             term: led.term,
             voters: led.voters.into_iter().collect(),
@@ -154,8 +153,7 @@ impl PeerService for PeerServer {
     async fn take_over(&self, request: Request<pb::TakeOverRequest>) -> Result<Response<pb::TakeOverResponse>, Status> {
         let node = self.node.upgrade().ok_or_else(shutting_down)?;
         let step = node.takeover_step(request.into_inner().step);
-        let result = self.components.enter(step).await;
-        result.map(Response::new).map_err(Status::aborted)
+        self.components.enter(step).await.map(Response::new).map_err(Status::aborted)
     }
 
     async fn replace_node(

@@ -8,7 +8,7 @@ use std::time::Duration;
 use onsale_log::peer::v1 as pb;
 use onsale_log::v1::Byline;
 use onsale_log::v1::map_change::Change;
-use onsale_map::{GroupId, Map, NodeDescription, NodeId, NodeState, ROOT_GROUP, Term};
+use onsale_map::{CollectMap as _, GroupId, Map, NodeDescription, NodeId, NodeState, ROOT_GROUP, Term};
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
@@ -61,7 +61,7 @@ impl Cluster {
     /// Returns the zones, by site and name, whose loss would leave groups without a majority, and these groups.
     pub fn groups_by_critical_zone(&self) -> BTreeMap<(String, String), Vec<GroupId>> {
         let map = self.map();
-        let root = self.inner.replicas.get(ROOT_GROUP);
+        let root = self.inner.root();
         let root = root.map(|root| (ROOT_GROUP, root.status().voters.into_iter().collect()));
         let placed = map.groups.iter().map(|(id, it)| (*id, it.replicas.clone()));
         let mut exposed = BTreeMap::<_, Vec<GroupId>>::new();
@@ -93,8 +93,8 @@ impl Node {
 
     /// Updates each node's location and absence in the map, from the gossip of the nodes that respond.
     pub(super) async fn describe_nodes(&self, tracker: &mut AbsenceTracker) {
-        let map = self.shared_map.map();
-        let Some(root) = self.replicas.get(ROOT_GROUP) else {
+        let map = self.map();
+        let Some(root) = self.root() else {
             return;
         };
         // A node that still runs an earlier release is silent to this one, and must keep its replicas.
@@ -105,14 +105,14 @@ impl Node {
         tracker.start_check(root.status().term, now, self.gossip_period() * GAP_PERIODS);
         tracker.since.retain(|node, _| map.nodes.contains_key(node));
         let outlooks = self.gossip.outlooks().into_iter();
-        let outlooks: BTreeMap<NodeId, pb::Outlook> = outlooks
+        let outlooks = outlooks
             .filter(|(node, _)| alive.contains(node))
             .map(|(node, (_, outlook))| (node, outlook))
             .chain([(self.config.node_id, self.outlook())])
-            .collect();
+            .collect_map();
         for node in map.nodes.keys().copied() {
             // Reload the map, because the previous iteration may have marked a node absent.
-            let map = self.shared_map.map();
+            let map = self.map();
             let current = map.descriptions.get(&node).cloned().unwrap_or_default();
             let mut next = current.clone();
             if let Some(outlook) = outlooks.get(&node) {
@@ -142,7 +142,7 @@ impl Node {
     /// Returns whether an active node has been silent long enough, and its replicas can be moved safely.
     fn may_mark_absent(&self, map: &Map, node: NodeId, silence: Duration, tracker: &mut AbsenceTracker) -> bool {
         let timeout = Duration::from_millis(self.config.repair_after_ms);
-        let is_active = (map.nodes.get(&node)).is_some_and(|entry| entry.state == NodeState::Active);
+        let is_active = map.nodes.get(&node).is_some_and(|entry| entry.state == NodeState::Active);
         if timeout.is_zero() || silence < timeout || !is_active {
             return false;
         }

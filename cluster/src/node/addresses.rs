@@ -6,7 +6,7 @@ use std::sync::Arc;
 
 use onsale_log::peer::v1 as pb;
 use onsale_log::v1::map_change::Change;
-use onsale_map::{MapRejection, NodeEntry, NodeId, ROOT_GROUP};
+use onsale_map::{MapRejection, NodeEntry, NodeId};
 use tokio::time::sleep;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
@@ -25,15 +25,11 @@ impl Cluster {
         http: Option<&str>,
     ) -> Result<(), AdminFailure> {
         let inner = &self.inner;
-        let current = || {
-            let entry = self.map().nodes.get(&node).cloned();
-            entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))
-        };
+        let current = || self.map().nodes.get(&node).cloned().ok_or(MapFailure::Rejected(MapRejection::UnknownNode));
         // Reject an unknown node before contacting it. The entry is read again afterwards, in case it has changed.
         current()?;
         let verification = inner.verify_address(node, peer);
-        let response = inner.components.enter(verification).await;
-        let response = response.map_err(AdminFailure::Refused)?;
+        let response = inner.components.enter(verification).await.map_err(AdminFailure::Refused)?;
         let entry = NodeEntry {
             peer_address: peer.into(),
             partner_address: partner.map_or(response.partner_address, Into::into),
@@ -54,8 +50,7 @@ impl Node {
         if peer.node_id != node {
             return Err(format!("node {} answers at {address}, not node {node}", peer.node_id));
         }
-        let root = self.replicas.get(ROOT_GROUP);
-        let listed = root.and_then(|root| root.member_incarnation(node));
+        let listed = self.root().and_then(|root| root.member_incarnation(node));
         // Old memberships record the incarnation ID 0, which matches any.
         if listed.is_some_and(|incarnation| incarnation != 0 && incarnation != peer.incarnation) {
             return Err(format!(
@@ -71,7 +66,7 @@ impl Node {
         let mut checked = None;
         while !this.peer_address.is_empty() {
             sleep(self.gossip_period() * CHECK_PERIODS).await;
-            let entry = self.shared_map.map().nodes.get(&node).cloned();
+            let entry = self.map().nodes.get(&node).cloned();
             let Some(entry) = entry.filter(|entry| checked.as_ref() != Some(entry)) else {
                 continue;
             };

@@ -56,8 +56,7 @@ impl Cluster {
     pub async fn transfer_leader(&self, group: GroupId, to: NodeId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
         let transferring = async {
-            let leader = inner.leader(group);
-            let leader = leader.ok_or(AdminFailure::NoLeader(group))?;
+            let leader = inner.leader(group).ok_or(AdminFailure::NoLeader(group))?;
             inner.request_transfer(leader, group, to).await
         };
         inner.components.enter(transferring).await
@@ -66,10 +65,8 @@ impl Cluster {
     /// Takes a snapshot of the local replica; the log before it is purged soon after.
     pub async fn snapshot(&self, group: GroupId) -> Result<(), AdminFailure> {
         let inner = &self.inner;
-        let replica = inner.replicas.get(group);
-        let replica = replica.ok_or(AdminFailure::UnknownGroup(group))?;
-        let result = inner.components.enter(replica.take_snapshot()).await;
-        result.map_err(AdminFailure::Refused)
+        let replica = inner.replicas.get(group).ok_or(AdminFailure::UnknownGroup(group))?;
+        inner.components.enter(replica.take_snapshot()).await.map_err(AdminFailure::Refused)
     }
 
     /// Rebuilds a stopped local replica: the group's leader removes it, and adds it again from a snapshot. The root
@@ -86,8 +83,7 @@ impl Cluster {
             return Err(AdminFailure::Refused(reason));
         }
         let map = self.map();
-        let placement = map.groups.get(&group);
-        let placement = placement.ok_or(AdminFailure::UnknownGroup(group))?;
+        let placement = map.groups.get(&group).ok_or(AdminFailure::UnknownGroup(group))?;
         // Advance the epoch, because an empty replica in the first epoch would initialise the group again.
         let put = PutGroup { group_id: group, replicas: placement.replicas.clone(), expected_epoch: placement.epoch };
         self.change_map(Change::PutGroup(put)).await?;
@@ -137,15 +133,13 @@ impl Cluster {
         inner.check_removable(&self.map(), node)?;
         inner.wait_until_unused(node).await?;
         inner.wait_for_upload_copies(node).await?;
-        let remove = RemoveNode { node_id: node };
-        self.change_map(Change::RemoveNode(remove)).await?;
+        self.change_map(Change::RemoveNode(RemoveNode { node_id: node })).await?;
         Ok(())
     }
 
     pub(super) async fn set_node_state(&self, node: NodeId, state: NodeState) -> Result<(), AdminFailure> {
         let map = self.map();
-        let entry = map.nodes.get(&node);
-        let entry = entry.ok_or(MapFailure::Rejected(MapRejection::UnknownNode))?;
+        let entry = map.nodes.get(&node).ok_or(MapFailure::Rejected(MapRejection::UnknownNode))?;
         let mut entry = entry.clone();
         entry.state = state;
         self.change_map(Change::PutNode(entry.to_proto())).await?;
@@ -165,7 +159,7 @@ impl Node {
     async fn wait_until_unused(&self, node: NodeId) -> Result<(), AdminFailure> {
         let started = Instant::now();
         loop {
-            let map = self.shared_map.map();
+            let map = self.map();
             if !map.nodes.contains_key(&node) {
                 // The map will reject the removal with a clear error.
                 return Ok(());
@@ -173,8 +167,8 @@ impl Node {
             if map.groups_on(node).next().is_some() {
                 return Err(MapFailure::Rejected(MapRejection::NodeInUse).into());
             }
-            let groups = map.groups.keys().copied().chain([ROOT_GROUP]);
-            let Some(pending) = groups.into_iter().find(|group| {
+            let mut groups = map.groups.keys().copied().chain([ROOT_GROUP]);
+            let Some(pending) = groups.find(|group| {
                 let report = self.leader_report(*group, started);
                 !report.is_some_and(|report| report.is_independent_of(node))
             }) else {
@@ -190,8 +184,7 @@ impl Node {
 
     /// Returns the newest leader's report on a group, from this node or from gossip requested after `since`.
     fn leader_report(&self, group: GroupId, since: Instant) -> Option<LeaderReport> {
-        let local = self.replicas.led_groups().into_iter();
-        let local = local.filter(|report| report.group == group);
+        let local = self.replicas.led_groups().into_iter().filter(|report| report.group == group);
         let remote = self.gossip.leader_report(group, Some(since)).map(|(_, report)| report);
         local.chain(remote).max_by_key(|report| report.term)
     }
@@ -202,7 +195,7 @@ impl Node {
         }
         let deadline = Instant::now() + self.leader_timeout();
         let mut leader_hint: Option<NodeId> = None;
-        let record = author::draft(&change, self.shared_map.map().log_level());
+        let record = author::draft(&change, self.map().log_level());
         while Instant::now() < deadline {
             let leader = self.leader(ROOT_GROUP).or(leader_hint.take());
             let outcome = match leader {
@@ -248,7 +241,7 @@ impl Node {
                 let mut versions = self.shared_map.version();
                 let applied = versions.wait_for(|current| *current >= version);
                 match timeout(self.leader_timeout(), applied).await {
-                    Ok(Ok(_)) => ChangeOutcome::Applied(self.shared_map.map()),
+                    Ok(Ok(_)) => ChangeOutcome::Applied(self.map()),
                     // The change was committed, but has not reached this node.
                     Ok(Err(_)) | Err(_) => ChangeOutcome::Unknown,
                 }

@@ -1,4 +1,4 @@
-//! The node's clock, the file (a *note*) with its last confirmed time, and estimates of the peers' wall clocks.
+//! The node's clock, the file with its last confirmed time, and estimates of the peers' wall clocks.
 //!
 //! A peer's time is stored with the instant of its response, not as an offset from this node's wall clock, which may
 //! jump.
@@ -9,8 +9,7 @@ use std::time::Duration;
 
 use super::Cluster;
 use crate::components::WallClock;
-
-const NOTE: crate::restore::MetadataFile = crate::restore::MetadataFile::Clock;
+use crate::restore::MetadataFile;
 
 impl Cluster {
     pub fn clock(&self) -> &Arc<dyn WallClock> {
@@ -19,7 +18,7 @@ impl Cluster {
 
     /// Returns what `write_clock_state` wrote last, or nothing.
     pub async fn read_clock_state(&self) -> io::Result<Vec<u8>> {
-        self.inner.snapshots.read_metadata(NOTE).await
+        self.inner.snapshots.read_metadata(MetadataFile::Clock).await
     }
 
     /// Does nothing once the node is stopping.
@@ -27,7 +26,7 @@ impl Cluster {
         if *self.inner.stop.borrow() {
             return Ok(());
         }
-        self.inner.snapshots.write_metadata(NOTE, text).await
+        self.inner.snapshots.write_metadata(MetadataFile::Clock, text).await
     }
 }
 

@@ -8,11 +8,11 @@ use std::sync::Arc;
 use onsale_log::v1::PutGroup;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{GroupId, NodeEntry, NodeId, NodeState, level};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::Instant;
 
-use super::Node;
 use super::absence::AbsenceTracker;
 use super::migration::raise_to_served;
+use super::{Node, ticker};
 use crate::placement::{Step, plan};
 use crate::root::change::ChangeOutcome;
 
@@ -40,12 +40,11 @@ struct Transfer {
 
 impl Node {
     pub(super) async fn controller_loop(self: Arc<Self>) {
-        let mut tick = interval(self.gossip_period());
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.gossip_period());
         let mut state = Controller::default();
         loop {
             tick.tick().await;
-            let in_takeover = self.fence.pending_fencing(&self.shared_map.map()).is_some();
+            let in_takeover = self.fence.pending_fencing(&self.map()).is_some();
             if !self.leads_root() || self.is_stopping() || in_takeover {
                 state = Controller::default();
                 continue;
@@ -61,7 +60,7 @@ impl Node {
     /// Writes the founders into the map and raises the log level before any group exists, so that the first event can
     /// use every feature that the nodes support. Returns whether groups may be placed.
     async fn set_up(&self, since: &mut Option<Instant>) -> bool {
-        let map = self.shared_map.map();
+        let map = self.map();
         if !map.groups.is_empty() || map.log_level() >= level::SERVED {
             return true;
         }
@@ -96,7 +95,7 @@ impl Node {
     }
 
     async fn take_steps(&self, state: &mut Controller) {
-        let map = self.shared_map.map();
+        let map = self.map();
         let observed = self.observe();
         // Plan nothing new until the last leadership transfer has finished or timed out.
         if let Some(Transfer { group, to, since }) = state.transfer {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
-use onsale_map::{NodeId, ROOT_GROUP};
+use onsale_map::NodeId;
 use tokio::time::Instant;
 
 use super::{Node, StartFailure};
@@ -22,8 +22,7 @@ const WATCH_PERIODS: u32 = 3;
 impl Node {
     /// Returns the index that a peer's data directory has acknowledged in each group that this node leads.
     pub(super) fn acknowledged_by(&self, node: NodeId, incarnation: u64) -> Vec<pb::Acknowledged> {
-        let replicas = self.replicas.all().into_iter();
-        let acknowledged = replicas.filter_map(|(group, replica)| {
+        let acknowledged = self.replicas.all().into_iter().filter_map(|(group, replica)| {
             let status = replica.status();
             let listed = replica.member_incarnation(node)?;
             // Memberships from before incarnation IDs record 0, which matches any directory.
@@ -92,16 +91,14 @@ impl Node {
 
     /// Returns the handshake responses of the root group's other members that are reachable.
     pub(super) async fn handshake_with_members(&self) -> Vec<pb::MeetResponse> {
-        let Some(root) = self.replicas.get(ROOT_GROUP) else {
+        let Some(root) = self.root() else {
             return Vec::new();
         };
         let status = root.status();
         let members = status.voters.iter().chain(&status.learners);
         let links = members.filter(|node| **node != self.config.node_id).filter_map(|node| self.link(*node));
-        let calls = join_all(links.map(|link| async move {
-            let result = self.peers.handshake(&link.address.get(), &self.dir).await;
-            result.ok()
-        }));
+        let calls =
+            join_all(links.map(|link| async move { self.peers.handshake(&link.address.get(), &self.dir).await.ok() }));
         calls.await.into_iter().flatten().collect()
     }
 }

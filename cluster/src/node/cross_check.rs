@@ -10,16 +10,17 @@
 mod verdict;
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use onsale_log::peer::v1 as pb;
-use onsale_map::{GroupId, NodeId, ROOT_GROUP};
+use onsale_map::{CollectMap as _, GroupId, NodeId, ROOT_GROUP};
 use tokio::time::{Instant, timeout};
 use verdict::{Verdict, verdict};
 
 use super::Node;
 use crate::bugs::{Bug, planted};
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
 use crate::replica::registry::Replicas;
 
 /// The root group's digest encodes the whole map. To keep its share of the CPU constant, the idle root group waits one
@@ -72,7 +73,7 @@ impl CrossCheck {
     /// `stopped` lists the replicas that were stopped before this process started.
     pub(crate) fn new(metrics: ClusterMetrics, stopped: Vec<GroupId>) -> Self {
         let stopped = stopped.into_iter().map(|group| (group, DigestStatus::Stopped));
-        let state = State { statuses: stopped.collect(), ..State::default() };
+        let state = State { statuses: stopped.collect_map(), ..State::default() };
         CrossCheck { metrics, inner: Mutex::new(state) }
     }
 
@@ -139,8 +140,7 @@ impl CrossCheck {
                 *peer = PeerDigests { incarnation: report.incarnation, ..PeerDigests::default() };
             }
             peer.rebuilding = report.rebuilding;
-            let digests = report.digests.into_iter();
-            peer.digests.extend(digests.map(|digest| (digest.index, digest.digest)));
+            peer.digests.extend(report.digests.into_iter().map(|digest| (digest.index, digest.digest)));
             while peer.digests.len() > digests_max {
                 peer.digests.pop_first();
             }
@@ -228,11 +228,11 @@ impl CrossCheck {
             let reported = groups.get(&group)?;
             Some((*peer, &reported.digests))
         });
-        verdict(node, voters, own, &peers.collect())
+        verdict(node, voters, own, &peers.collect_map())
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, State> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.inner)
     }
 }
 
@@ -240,7 +240,7 @@ impl Node {
     /// Takes a digest of each group that has applied nothing since the last round. All its replicas are then at the
     /// same index, and can be compared. `before` carries each group's applied index from one round to the next.
     pub(super) async fn digest_idle_groups(&self, round: u64, before: &mut BTreeMap<GroupId, u64>) {
-        let root_rounds = 1 + self.shared_map.map().sales.len() / EVENTS_PER_ROUND;
+        let root_rounds = 1 + self.map().sales.len() / EVENTS_PER_ROUND;
         let mut now = BTreeMap::new();
         for (group, replica) in self.replicas.all() {
             let applied = replica.status().applied;
@@ -287,7 +287,7 @@ impl Node {
     /// Deletes a stopped replica's data once the leader has removed it from the membership, either for a rebuild or
     /// because the map has placed it elsewhere.
     pub(super) async fn clear_stopped(&self) {
-        let map = self.shared_map.map();
+        let map = self.map();
         let node = self.config.node_id;
         for (group, rebuild_requested_at) in self.digest_check.stopped_here() {
             let placement = map.groups.get(&group);

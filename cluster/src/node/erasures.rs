@@ -6,16 +6,18 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use onsale_log::peer::v1 as pb;
-use onsale_map::{GroupId, Indexes, NodeId, ROOT_GROUP};
+use onsale_map::{CollectMap as _, GroupId, Indexes, NodeId};
 
 use super::Cluster;
+use crate::mutex::lock;
+use crate::restore::MetadataFile;
 use crate::snapshot::SnapshotStore;
 
 /// The file beside the snapshots. It has a line for each group: its id and the index up to which it is scrubbed.
-const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Scrubbed;
+const PROGRESS_FILE: MetadataFile = MetadataFile::Scrubbed;
 
 /// The nodes of the cluster, by whether their files may still hold what was erased.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -41,8 +43,8 @@ struct State {
     peers: BTreeMap<NodeId, Indexes>,
 }
 
-fn covers(scrubbed: &Indexes, (group, index): (&GroupId, &u64)) -> bool {
-    scrubbed.get(group).copied().unwrap_or(0) >= *index
+fn covers(scrubbed: &Indexes, group: GroupId, index: u64) -> bool {
+    scrubbed.get(&group).copied().unwrap_or(0) >= index
 }
 
 impl Erasures {
@@ -82,7 +84,7 @@ impl Erasures {
             self.record(erasure.group_id, erasure.erased_index);
         }
         let scrubbed = report.iter().map(|it| (it.group_id, it.scrubbed_index));
-        self.lock().peers.insert(node, scrubbed.collect());
+        self.lock().peers.insert(node, scrubbed.collect_map());
     }
 
     /// Forgets the erasures that this node has not scrubbed yet, because a forced takeover may have lost their log
@@ -97,7 +99,7 @@ impl Erasures {
         let mut state = self.lock();
         state.arrived.clear();
         let mut pending = state.erased.clone();
-        pending.retain(|group, index| !covers(&state.scrubbed, (group, index)));
+        pending.retain(|group, index| !covers(&state.scrubbed, *group, *index));
         pending
     }
 
@@ -130,15 +132,14 @@ impl Erasures {
     }
 
     async fn write(&self, scrubbed: Indexes) -> io::Result<()> {
-        let lines = scrubbed.iter();
-        let lines = lines.map(|(group, index)| format!("{group} {index}\n"));
+        let lines = scrubbed.iter().map(|(group, index)| format!("{group} {index}\n"));
         self.store.write_metadata(PROGRESS_FILE, lines.collect()).await?;
         self.lock().scrubbed = scrubbed;
         Ok(())
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 
@@ -152,7 +153,7 @@ impl Cluster {
     /// Returns whether any of these erasures is older than a restore, which may have undone it. A restored log starts
     /// above all earlier indexes.
     pub fn predates_restore(&self, erasures: &Indexes) -> bool {
-        let root = self.inner.replicas.get(ROOT_GROUP);
+        let root = self.inner.root();
         let first = crate::restore::first_index(root.map_or(0, |root| root.status().applied));
         erasures.values().any(|index| (1..first).contains(index))
     }
@@ -164,7 +165,7 @@ impl Cluster {
         let (scrubbed, pending) = map.nodes.keys().partition(|node| {
             let scrubbed =
                 if **node == self.node_id() { &state.scrubbed } else { state.peers.get(node).unwrap_or(&none) };
-            erasures.iter().all(|erasure| covers(scrubbed, erasure))
+            erasures.iter().all(|(group, index)| covers(scrubbed, *group, *index))
         });
         ScrubReport { scrubbed, pending }
     }

@@ -11,7 +11,7 @@ use onsale_map::{ExpelledDir, Fencing};
 use tokio::time::sleep;
 
 use super::{Node, StartFailure};
-use crate::restore::UNCHECKED_FILE;
+use crate::restore::MetadataFile;
 
 pub(super) const EXPELLED_MESSAGE: &str = "a forced takeover, a recovery or a restore has replaced this node's cluster, and this data \
     directory must never sell again. It may hold orders that the new cluster lacks: keep it. To use the machine, join the \
@@ -24,7 +24,7 @@ impl Node {
     /// Refuses the first start of a restored directory while the original cluster runs. The restore may be a mistake,
     /// or a test beside a live cluster, and an expulsion is irreversible.
     pub(super) async fn check_predecessors(&self) -> Result<(), StartFailure> {
-        let unchecked_marker = self.snapshots.read_metadata(UNCHECKED_FILE).await;
+        let unchecked_marker = self.snapshots.read_metadata(MetadataFile::Unchecked).await;
         if unchecked_marker.map_err(StartFailure::Snapshots)?.is_empty() {
             return Ok(());
         }
@@ -36,22 +36,21 @@ impl Node {
             "no node of the cluster from before the restore responds. One that reaches neither this cluster nor the \
              backup can sell the same seats: keep them switched off until their data directories are empty"
         );
-        let written = self.snapshots.write_metadata(UNCHECKED_FILE, String::new());
+        let written = self.snapshots.write_metadata(MetadataFile::Unchecked, String::new());
         written.await.map_err(StartFailure::Snapshots)
     }
 
     pub(super) async fn expulsion_loop(self: Arc<Self>) {
         loop {
             sleep(self.gossip_period() * CALL_PERIODS).await;
-            let map = self.shared_map.map();
+            let map = self.map();
             // A node that joined after the takeover knows of it from the map alone.
             if let Err(error) = self.fence.extend(&map.fencing).await {
                 tracing::warn!(%error, "cannot save the list of expelled data directories");
             }
             if self.leads_root() || self.fence.pending_fencing(&map).is_some() {
                 let fencing = self.fence.fencing();
-                let expelled = fencing.expelled.iter();
-                join_all(expelled.map(|dir| self.notify_expelled(dir))).await;
+                join_all(fencing.expelled.iter().map(|dir| self.notify_expelled(dir))).await;
             }
         }
     }

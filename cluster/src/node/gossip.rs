@@ -5,18 +5,19 @@
 //! cannot reach.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
 use onsale_map::level::Level;
-use onsale_map::{GroupId, NodeId, NodeState, ROOT_GROUP};
-use tokio::time::{Instant, MissedTickBehavior, interval, timeout};
+use onsale_map::{CollectMap as _, GroupId, NodeId, NodeState, ROOT_GROUP};
+use tokio::time::{Instant, timeout};
 
-use super::Node;
 use super::reachability::{Reachability, StepDown, View, lacks_majority};
+use super::{Node, ticker};
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
 use crate::network::fence::EXPELLED;
 use crate::network::introduction::WRONG_INCARNATION;
 use crate::placement::{ObservedCluster, ObservedGroup};
@@ -72,7 +73,7 @@ impl Gossip {
 
     pub(super) fn clocks(&self) -> BTreeMap<NodeId, (u64, Instant)> {
         let reports = self.lock();
-        reports.iter().map(|(node, it)| (*node, (it.wall_ms, it.received_at))).collect()
+        reports.iter().map(|(node, it)| (*node, (it.wall_ms, it.received_at))).collect_map()
     }
 
     /// Returns the peer that claims to lead a group in the highest term.
@@ -96,14 +97,14 @@ impl Gossip {
     pub(super) fn max_log_levels(&self, since: Instant) -> BTreeMap<NodeId, Level> {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
-        fresh.map(|(node, it)| (*node, it.max_level)).collect()
+        fresh.map(|(node, it)| (*node, it.max_level)).collect_map()
     }
 
     /// Returns, for each peer that was polled after `since`, whether it lets a migration raise the log level.
     pub(super) fn migration_consents(&self, since: Instant) -> BTreeMap<NodeId, bool> {
         let reports = self.lock();
         let fresh = reports.iter().filter(|(_, it)| it.polled_at >= since);
-        fresh.map(|(node, it)| (*node, it.allows_migration)).collect()
+        fresh.map(|(node, it)| (*node, it.allows_migration)).collect_map()
     }
 
     /// Returns a group's leader in the highest term and its report, ignoring polls before `since`.
@@ -121,26 +122,21 @@ impl Gossip {
     /// Returns each peer's latest outlook, and when it was polled.
     pub(super) fn outlooks(&self) -> BTreeMap<NodeId, (Instant, pb::Outlook)> {
         let reports = self.lock();
-        reports.iter().filter_map(|(node, it)| Some((*node, (it.polled_at, it.outlook.clone()?)))).collect()
+        reports.iter().filter_map(|(node, it)| Some((*node, (it.polled_at, it.outlook.clone()?)))).collect_map()
     }
 
     /// Returns the peers that did not answer the last request.
     pub(super) fn silent_peers(&self) -> BTreeSet<NodeId> {
-        self.lock_silent().clone()
+        lock(&self.silent).clone()
     }
 
     pub(super) fn unrecognised(&self) -> BTreeSet<NodeId> {
-        self.lock_unrecognised().clone()
-    }
-
-    fn lock_unrecognised(&self) -> std::sync::MutexGuard<'_, BTreeSet<NodeId>> {
-        let guard = self.unrecognised.lock();
-        guard.unwrap_or_else(PoisonError::into_inner)
+        lock(&self.unrecognised).clone()
     }
 
     fn mark_reachable(&self, node: NodeId) {
-        self.lock_unrecognised().remove(&node);
-        if self.lock_silent().remove(&node) {
+        lock(&self.unrecognised).remove(&node);
+        if lock(&self.silent).remove(&node) {
             tracing::info!(node, "a peer is reachable again");
         }
     }
@@ -148,8 +144,8 @@ impl Gossip {
     fn mark_failed(&self, node: NodeId, reason: &str) {
         if reason.starts_with(WRONG_INCARNATION) {
             // The peer is reachable, and this condition has its own alert.
-            self.lock_silent().remove(&node);
-            if self.lock_unrecognised().insert(node) {
+            lock(&self.silent).remove(&node);
+            if lock(&self.unrecognised).insert(node) {
                 tracing::error!(
                     node,
                     why = reason,
@@ -159,8 +155,8 @@ impl Gossip {
             }
             return;
         }
-        self.lock_unrecognised().remove(&node);
-        if self.lock_silent().insert(node) {
+        lock(&self.unrecognised).remove(&node);
+        if lock(&self.silent).insert(node) {
             tracing::warn!(node, why = reason, "a peer is unreachable");
         }
     }
@@ -168,20 +164,16 @@ impl Gossip {
     /// Forgets the nodes that have left the map, and updates the gauges.
     fn retain(&self, others: &[NodeId]) {
         self.lock().retain(|node, _| others.contains(node));
-        let mut silent = self.lock_silent();
+        let mut silent = lock(&self.silent);
         silent.retain(|node| others.contains(node));
         self.metrics.set_silent_peers(silent.len());
-        let mut unrecognised = self.lock_unrecognised();
+        let mut unrecognised = lock(&self.unrecognised);
         unrecognised.retain(|node| others.contains(node));
         self.metrics.set_unrecognised_peers(unrecognised.len());
     }
 
-    fn lock_silent(&self) -> std::sync::MutexGuard<'_, BTreeSet<NodeId>> {
-        self.silent.lock().unwrap_or_else(PoisonError::into_inner)
-    }
-
-    fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<NodeId, LastReport>> {
-        self.reports.lock().unwrap_or_else(PoisonError::into_inner)
+    fn lock(&self) -> MutexGuard<'_, BTreeMap<NodeId, LastReport>> {
+        lock(&self.reports)
     }
 }
 
@@ -195,8 +187,7 @@ impl Node {
     pub(super) fn alive(&self) -> BTreeSet<NodeId> {
         let limit = self.gossip_period() * 3;
         let reports = self.gossip.lock();
-        let recent = reports.iter().filter(|(_, it)| it.received_at.elapsed() < limit);
-        let recent = recent.map(|(node, _)| *node);
+        let recent = reports.iter().filter(|(_, it)| it.received_at.elapsed() < limit).map(|(node, _)| *node);
         recent.chain([self.config.node_id]).collect()
     }
 
@@ -211,8 +202,7 @@ impl Node {
         let reports = self.gossip.lock();
         // A deposed leader may still claim its group, so take the claim with the highest term.
         let mut newest: BTreeMap<GroupId, (NodeId, LeaderReport)> = BTreeMap::new();
-        let local = self.replicas.led_groups().into_iter();
-        let local = local.map(|leadership| (self.config.node_id, leadership));
+        let local = self.replicas.led_groups().into_iter().map(|leadership| (self.config.node_id, leadership));
         let remote = reports.iter().filter(|(node, _)| alive.contains(node));
         let remote = remote.flat_map(|(node, it)| it.leads.iter().map(|led| (*node, led.clone())));
         for (node, leadership) in local.chain(remote) {
@@ -241,14 +231,13 @@ impl Node {
             };
             (group, observed)
         });
-        ObservedCluster { groups: groups.collect(), alive, full }
+        ObservedCluster { groups: groups.collect_map(), alive, full }
     }
 
     pub(super) async fn gossip_loop(self: Arc<Self>) {
-        let mut tick = interval(self.gossip_period());
+        let mut tick = ticker(self.gossip_period());
         let mut applied = BTreeMap::new();
         let mut step_down = StepDown::default();
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
         for round in 0..=u64::MAX {
             tick.tick().await;
             let others = self.members_among(self.other_nodes());
@@ -265,7 +254,7 @@ impl Node {
             if is_yielding {
                 self.transfer_to_better_peers(&reachability).await;
             }
-            self.gossip.metrics.set_absent_nodes(self.shared_map.map().absent().count());
+            self.gossip.metrics.set_absent_nodes(self.map().absent().count());
             let reduced = self.underreplicated_groups().len();
             self.gossip.metrics.set_underreplicated_groups(reduced);
             // On a standby, this updates the replication lag.
@@ -283,8 +272,7 @@ impl Node {
         for (_, replica) in self.replicas.all() {
             let status = replica.status();
             let in_minority = status.leader.filter(|leader| {
-                let outlook = outlooks.get(leader);
-                outlook.is_some_and(|(_, it)| lacks_majority(&it.silent, &status.voters))
+                outlooks.get(leader).is_some_and(|(_, it)| lacks_majority(&it.silent, &status.voters))
             });
             // A leader without a majority may be outdated, so its messages do not prove that this replica is current.
             replica.freshness().ignore(in_minority);
@@ -294,7 +282,7 @@ impl Node {
     /// Returns the connectivity reported by peers polled after `since`. Links to learners and standbys do not affect
     /// leadership.
     fn reachability(&self, since: Instant) -> Reachability {
-        let (map, own) = (self.shared_map.map(), self.config.node_id);
+        let (map, own) = (self.map(), self.config.node_id);
         let state = |node: &NodeId| map.nodes.get(node).map(|entry| entry.state);
         let is_voter = |node: &NodeId| matches!(state(node), Some(NodeState::Active | NodeState::Draining));
         let silent = self.gossip.silent_peers();
@@ -304,7 +292,8 @@ impl Node {
             is_eligible: false,
             electable: BTreeSet::new(),
         };
-        let mut views = BTreeMap::from([(own, local)]);
+        let mut views = BTreeMap::new();
+        views.insert(own, local);
         for (node, report) in self.gossip.lock().iter() {
             if let Some(outlook) = &report.outlook
                 && report.polled_at >= since
@@ -324,7 +313,7 @@ impl Node {
 
     /// Retains only the root group's members. A joining node is not polled until its incarnation ID is known.
     pub(super) fn members_among(&self, mut nodes: Vec<NodeId>) -> Vec<NodeId> {
-        if let Some(root) = self.replicas.get(ROOT_GROUP) {
+        if let Some(root) = self.root() {
             nodes.retain(|node| root.member_incarnation(*node).is_some());
         }
         nodes
@@ -348,7 +337,7 @@ impl Node {
             let received_at = Instant::now();
             // Ignore the peer's personal-data erasures during a forced takeover, which may still discard the log
             // entries to which they refer.
-            if self.fence.pending_fencing(&self.shared_map.map()).is_none() {
+            if self.fence.pending_fencing(&self.map()).is_none() {
                 self.erasures.record_peer(node, &reply.erasures);
             }
             let report = LastReport {

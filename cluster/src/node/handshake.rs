@@ -11,16 +11,15 @@ use std::sync::atomic::Ordering;
 
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
-use onsale_map::{NodeId, ROOT_GROUP};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use onsale_map::{CollectMap as _, NodeId, ROOT_GROUP};
+use tokio::time::Instant;
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::Node;
+use super::{Node, ticker};
 use crate::bugs::{Bug, planted};
 use crate::config::Founder;
 use crate::data_dir::Identity;
-use crate::replica::MembersFailure;
-use crate::replica::registry::LeaderReport;
+use crate::replica::{MembersFailure, Replica};
 use crate::types::Peer;
 use crate::wire;
 
@@ -52,7 +51,7 @@ impl Node {
     /// Returns the reason why this node is excluded, if it is.
     pub(super) fn exclusion(&self) -> Option<Exclusion> {
         let node = self.config.node_id;
-        let root = self.replicas.get(ROOT_GROUP)?;
+        let root = self.root()?;
         // The latest call that was addressed to this node's ID, but to another data directory.
         let misaddressed = self.misaddressed.last();
         if !is_member(root.as_ref()) {
@@ -77,7 +76,7 @@ impl Node {
         let caller = Identity { node: request.node_id, incarnation: request.incarnation };
         // Another process that has called with the same identity.
         let other = self.callers.other(caller, request.run);
-        let root = self.replicas.get(ROOT_GROUP);
+        let root = self.root();
         let Founder { id: _, peer_address, partner_address, http_address } = self.config.this.clone();
         let fencing = self.fence.fencing();
         pb::MeetResponse {
@@ -102,11 +101,10 @@ impl Node {
     }
 
     pub(super) async fn handshake_loop(self: Arc<Self>) {
-        let mut tick = interval(self.gossip_period());
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.gossip_period());
         let (mut last_logged, mut exclusion) = (String::new(), None);
         let (started, mut is_verified) = (Instant::now(), false);
-        while let Some(root) = self.replicas.get(ROOT_GROUP) {
+        while let Some(root) = self.root() {
             tick.tick().await;
             if self.is_stopping() {
                 return;
@@ -115,12 +113,8 @@ impl Node {
             let current = self.exclusion();
             if current != exclusion {
                 match current {
-                    Some(reason) => {
-                        tracing::error!("{reason}")
-                    }
-                    None => {
-                        tracing::info!("this node is participating in the cluster")
-                    }
+                    Some(reason) => tracing::error!("{reason}"),
+                    None => tracing::info!("this node is participating in the cluster"),
                 }
                 exclusion = current;
             }
@@ -158,7 +152,8 @@ impl Node {
             let response = self.peers.handshake(&founder.peer_address, &self.dir).await;
             (founder, response)
         }));
-        let mut incarnations = BTreeMap::from([(this, self.dir.id.incarnation)]);
+        let mut incarnations = BTreeMap::new();
+        incarnations.insert(this, self.dir.id.incarnation);
         let mut missing = Vec::new();
         for (founder, response) in responses.await {
             let (id, peer_address) = (&founder.id, &founder.peer_address);
@@ -183,8 +178,7 @@ impl Node {
         if founders.iter().map(|founder| founder.id).min() != Some(this) {
             return Ok(());
         }
-        let result = self.bootstrap(&incarnations).await;
-        result.map_err(|failure| format!("cannot create the cluster: {failure}"))
+        self.bootstrap(&incarnations).await.map_err(|failure| format!("cannot create the cluster: {failure}"))
     }
 
     /// Returns the reason why a founder's response prevents bootstrapping, if any.
@@ -210,7 +204,7 @@ impl Node {
 
     /// Writes the first membership. The founders never matter again, because a root group cannot be initialised twice.
     pub(super) async fn bootstrap(&self, incarnations: &BTreeMap<NodeId, u64>) -> Result<(), MembersFailure> {
-        let Some(root) = self.replicas.get(ROOT_GROUP) else {
+        let Some(root) = self.root() else {
             return Ok(());
         };
         let members = self.config.founders.iter().map(|founder| {
@@ -220,17 +214,16 @@ impl Node {
             };
             (founder.id, peer)
         });
-        root.initialize(members.collect()).await
+        root.initialize(members.collect_map()).await
     }
 
     /// Finds out whether the cluster has removed this node. Its own log may end before the removal, so it asks the others
     /// whenever no leader of the root group lists it.
-    async fn detect_removal(&self, root: &dyn crate::replica::Replica) {
+    async fn detect_removal(&self, root: &dyn Replica) {
         let this = self.config.node_id;
         let since = Instant::now().checked_sub(self.gossip_period() * RECENT_PERIODS);
         let report = self.gossip.leader_report(ROOT_GROUP, since);
-        let is_listed = |report: &LeaderReport| report.voters.contains(&this) || report.learners.contains(&this);
-        if self.leads_root() || report.is_some_and(|(_, report)| is_listed(&report)) {
+        if self.leads_root() || report.is_some_and(|(_, report)| report.lists(this)) {
             return self.is_removed.store(false, Ordering::Release);
         }
         if self.is_removed.load(Ordering::Acquire) {
@@ -250,7 +243,7 @@ impl Node {
     }
 
     /// Halts the process if its data directory was replaced while it was down, since no peer will call it again.
-    async fn detect_replacement(&self, root: &dyn crate::replica::Replica) {
+    async fn detect_replacement(&self, root: &dyn Replica) {
         let this = self.config.node_id;
         let own_at = root.membership_log_id();
         for peer in self.handshake_with_members().await {
@@ -276,7 +269,7 @@ const VERSION: &str = env!("CARGO_PKG_VERSION");
 
 /// Returns whether the node belongs to a cluster, which it does once it has an entry of the root group. A vote alone
 /// does not count, or an interrupted bootstrap could never finish.
-pub(super) fn is_member(root: &dyn crate::replica::Replica) -> bool {
+pub(super) fn is_member(root: &dyn Replica) -> bool {
     let status = root.status();
     !status.voters.is_empty() || !status.learners.is_empty()
 }

@@ -4,14 +4,15 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
-use onsale_map::{GroupId, NodeId, ROOT_GROUP, Term};
+use onsale_map::{GroupId, NodeId, Term};
 use tokio::time::Instant;
 
 use super::{Cluster, Node};
 use crate::machine::{ByteStream, Committed};
+use crate::mutex::lock;
 use crate::types::{EntryPayload, Payload};
 
 /// The result of reading a group's log from an index.
@@ -84,7 +85,7 @@ impl Cluster {
     /// Returns the index at which the last restore began the logs, and the takeover term. One of them changes whenever
     /// acknowledged entries may have been lost. Returns `None` until this node has loaded the root group.
     pub fn history(&self) -> Option<(u64, Term)> {
-        let applied = self.inner.replicas.get(ROOT_GROUP)?.status().applied;
+        let applied = self.inner.root()?.status().applied;
         (applied > 0).then(|| (crate::restore::first_index(applied), self.takeover_term()))
     }
 
@@ -92,7 +93,7 @@ impl Cluster {
     pub async fn incarnations(&self) -> BTreeSet<(NodeId, u64)> {
         let inner = &self.inner;
         let mut ids = BTreeSet::from([(inner.dir.id.node, inner.dir.id.incarnation)]);
-        if let Some(root) = inner.replicas.get(ROOT_GROUP) {
+        if let Some(root) = inner.root() {
             let status = root.status();
             let members = status.voters.iter().chain(&status.learners);
             ids.extend(members.filter_map(|node| Some((*node, root.committed_incarnation(*node)?))));
@@ -141,7 +142,7 @@ impl PurgeDelay {
 impl Node {
     /// Returns the index, at most `upto`, up to which a group's log may be purged now.
     pub(super) fn purgeable(&self, group: GroupId, upto: u64, applied: u64) -> u64 {
-        let patience_s = self.shared_map.map().active_backup().map_or(0, |it| it.patience_s);
+        let patience_s = self.map().active_backup().map_or(0, |it| it.patience_s);
         let delay = match self.config.purge_delay_ms {
             0 => Duration::from_secs(patience_s.into()),
             delay_ms => Duration::from_millis(delay_ms),
@@ -149,8 +150,7 @@ impl Node {
         if delay.is_zero() {
             return upto;
         }
-        let groups = self.purge_delays.0.lock();
-        let mut groups = groups.unwrap_or_else(PoisonError::into_inner);
+        let mut groups = lock(&self.purge_delays.0);
         let state = groups.entry(group).or_default();
         state.allow(upto, applied, delay, Instant::now())
     }

@@ -57,8 +57,7 @@ impl Node {
         let refused = |error: TransferRefused| AdminFailure::Refused(error.to_string());
         self.check_successor(to, group).await.map_err(refused)?;
         if leader == self.config.node_id {
-            let replica = self.replicas.get(group);
-            let replica = replica.ok_or(AdminFailure::UnknownGroup(group))?;
+            let replica = self.replicas.get(group).ok_or(AdminFailure::UnknownGroup(group))?;
             return replica.transfer_to(to).await.map_err(|error| match error {
                 TransferRefused::NotLeader { .. } => AdminFailure::NoLeader(group),
                 error => refused(error),
@@ -128,8 +127,7 @@ impl Node {
         let all = self.replicas.all().into_iter();
         all.map(|(_, replica)| (replica.status(), replica))
             .filter(|(status, _)| {
-                let mut voters = status.voters.iter();
-                let others = voters.any(|voter| *voter != self.config.node_id);
+                let others = status.voters.iter().any(|voter| *voter != self.config.node_id);
                 status.state == ReplicaState::Leader && others
             })
             .map(|(status, replica)| (replica, status))

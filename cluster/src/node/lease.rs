@@ -10,17 +10,18 @@
 //! The nodes of the active site pass their leases on to each other. `takeover::renewals` ends both kinds of renewal.
 
 use std::collections::BTreeSet;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_log::v1::RecoveryKind;
-use onsale_map::{DataDirs, Map, NodeId, ROOT_GROUP, Term};
+use onsale_map::{DataDirs, Map, NodeId, Term};
 use tokio::sync::watch;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::{Cluster, Node};
 use crate::config::Config;
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
 use crate::permit::{Permit, SalesStop};
 use crate::restore::MetadataFile;
 use crate::snapshot::SnapshotStore;
@@ -80,7 +81,7 @@ impl Lease {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 
@@ -130,7 +131,7 @@ impl Node {
     }
 
     fn decide_permit(&self) {
-        let (map, lease, now) = (self.shared_map.map(), &self.lease, Instant::now());
+        let (map, lease, now) = (self.map(), &self.lease, Instant::now());
         let has_witness = lease.witness.borrow().is_some();
         // A standby leads only once its site has taken over.
         let needs_lease = (has_witness || map.active_backup().is_some())
@@ -139,10 +140,8 @@ impl Node {
             && self.fence.pending_fencing(&map).is_none();
         // A map that is still being replayed may lack the standbys, but the root group has them as learners.
         let has_learners = |root: Arc<dyn crate::replica::Replica>| !root.status().learners.is_empty();
-        let may_lack_standbys = has_witness
-            && !lease.lock().is_checked
-            && !self.has_current_map()
-            && self.replicas.get(ROOT_GROUP).is_some_and(has_learners);
+        let may_lack_standbys =
+            has_witness && !lease.lock().is_checked && !self.has_current_map() && self.root().is_some_and(has_learners);
         let from_peers = self.lease_from_peers(&map);
 
         let mut state = lease.lock();
@@ -233,14 +232,14 @@ impl Node {
     }
 
     fn member_dirs(&self) -> DataDirs {
-        let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
+        let members = self.root().map(|root| root.members());
         members.into_iter().flatten().map(|(node, peer)| (node, peer.incarnation)).collect()
     }
 
     /// Writes the fence of a takeover or a recovery that could not reach the witness. `fenced_term` is the last one's
     /// term, once this process has seen to that.
     async fn complete_fence(&self, witness: &dyn Witness, fenced_term: &mut Term) {
-        let map = self.shared_map.map();
+        let map = self.map();
         let kind = map.recovery.as_ref().map(|it| it.kind());
         if !matches!(kind, Some(RecoveryKind::Takeover | RecoveryKind::LostMajority))
             || *fenced_term == map.fencing.term

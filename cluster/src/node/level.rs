@@ -9,11 +9,11 @@ use std::sync::Arc;
 use futures::future::join_all;
 use onsale_log::v1::map_change::Change;
 use onsale_map::level::Level;
-use onsale_map::{NodeId, ROOT_GROUP, level};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use onsale_map::{CollectMap as _, NodeId, ROOT_GROUP, level};
+use tokio::time::Instant;
 
 use super::migration::{self, MigrationObstacle};
-use super::{Cluster, MapFailure, Node};
+use super::{Cluster, MapFailure, Node, ticker};
 
 /// The cluster's log level, and the levels that its nodes support.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -42,8 +42,7 @@ pub enum RaiseFailure {
 impl Levels {
     /// Returns the highest level that any node supports.
     pub fn highest(&self) -> Level {
-        let supported = self.known.values().flatten().copied();
-        supported.max().unwrap_or_default().max(self.reached)
+        self.known.values().flatten().copied().max().unwrap_or_default().max(self.reached)
     }
 
     /// Returns the nodes that prevent raising the level to [`Levels::highest`].
@@ -97,10 +96,9 @@ impl Cluster {
 impl Node {
     fn levels(&self, since: Instant) -> Levels {
         let reported = self.gossip.max_log_levels(since);
-        let others = self.other_nodes().into_iter();
-        let others = others.map(|node| (node, reported.get(&node).copied()));
+        let others = self.other_nodes().into_iter().map(|node| (node, reported.get(&node).copied()));
         let local = (self.config.node_id, Some(level::HIGHEST));
-        Levels { reached: self.shared_map.map().log_level(), known: others.chain([local]).collect() }
+        Levels { reached: self.map().log_level(), known: others.chain([local]).collect_map() }
     }
 
     /// Returns the time from which a peer's report counts as current.
@@ -125,8 +123,7 @@ impl Node {
     /// to. Returns `false` while a founder has not responded, because it may still be starting.
     pub(super) async fn raise_initial_level(&self) -> bool {
         let levels = self.recent_levels();
-        let mut founders = self.config.founders.iter();
-        let all_in_map = founders.all(|founder| levels.known.contains_key(&founder.id));
+        let all_in_map = self.config.founders.iter().all(|founder| levels.known.contains_key(&founder.id));
         if !all_in_map || levels.known.values().any(Option::is_none) {
             return false;
         }
@@ -140,12 +137,11 @@ impl Node {
     /// After the level has risen, writes a root snapshot in the new format. An older version that is started by mistake
     /// then fails immediately, instead of somewhere in the log.
     pub(super) async fn level_loop(self: Arc<Self>) {
-        let mut tick = interval(self.gossip_period());
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.gossip_period());
         let mut snapshot_level = level::FIRST;
         loop {
             tick.tick().await;
-            let current = self.shared_map.map().log_level();
+            let current = self.map().log_level();
             if snapshot_level >= current || self.is_stopping() {
                 continue;
             }
@@ -164,7 +160,7 @@ impl Node {
 
     /// If this fails, the next tick tries again.
     async fn snapshot_root(&self) {
-        let Some(root) = self.replicas.get(ROOT_GROUP) else {
+        let Some(root) = self.root() else {
             return;
         };
         if let Err(reason) = root.take_snapshot().await {

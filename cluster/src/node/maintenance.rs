@@ -5,9 +5,9 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_map::GroupId;
-use tokio::time::{Duration, Instant, MissedTickBehavior, interval};
+use tokio::time::{Duration, Instant};
 
-use super::Node;
+use super::{Node, ticker};
 
 const COMPACT_EVERY: Duration = Duration::from_secs(1);
 
@@ -40,8 +40,7 @@ impl Watchdog {
 
 impl Node {
     pub(super) async fn maintenance_loop(self: Arc<Self>) {
-        let mut tick = interval(self.config.heartbeat() / 2);
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.config.heartbeat() / 2);
         let mut compacted_at = Instant::now();
         // How long the sync had been stuck at the last attempt to transfer leaderships.
         let mut last_try: Option<Duration> = None;
@@ -84,8 +83,7 @@ impl Node {
         let log_bytes = self.log.segments() as u64 * self.config.log.segment_bytes;
         let needed = 2 * (self.config.snapshot_after_bytes + self.config.log.segment_bytes);
         let pinning: BTreeSet<GroupId> = if log_bytes > needed {
-            let pinning = self.log.groups_pinning_oldest_segment().into_iter();
-            pinning.map(|(group, _)| group).collect()
+            self.log.groups_pinning_oldest_segment().into_iter().map(|(group, _)| group).collect()
         } else {
             BTreeSet::new()
         };

@@ -10,9 +10,9 @@ use std::sync::Arc;
 use futures::StreamExt as _;
 use futures::stream::FuturesUnordered;
 use onsale_map::{GroupId, Map, NodeId, NodeState, ROOT_GROUP};
-use tokio::time::{MissedTickBehavior, interval, timeout};
+use tokio::time::timeout;
 
-use super::Node;
+use super::{Node, ticker};
 use crate::placement::{MemberStep, Members, lacks_founders, member_step, sale_members, spread_root_members};
 use crate::replica::{GroupStatus, Replica, ReplicaState, TransferRefused};
 use crate::types::Peer;
@@ -27,8 +27,7 @@ struct Attempt {
 
 impl Node {
     pub(super) async fn members_loop(self: Arc<Self>) {
-        let mut tick = interval(self.gossip_period() / 2);
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.gossip_period() / 2);
         // A node may be down for a long time, so repeated messages are suppressed.
         let mut logged = BTreeMap::new();
         // Steps run concurrently, because a group that has lost its majority never finishes one.
@@ -43,7 +42,7 @@ impl Node {
                     }
                 }
                 _ = tick.tick() => {
-                    let map = self.shared_map.map();
+                    let map = self.map();
                     for (group, replica) in self.replicas.all() {
                         if busy.insert(group) {
                             let (node, map) = (&self, map.clone());
@@ -72,7 +71,7 @@ impl Node {
         excluded.extend(self.replaced_members(replica, &status).await);
         if status.group != ROOT_GROUP {
             // A new standby cannot be added until the root group lists it, and must not hold up the voters' changes.
-            let root = self.replicas.get(ROOT_GROUP)?;
+            let root = self.root()?;
             let new = map.standbys().filter(|it| replica.member_incarnation(*it).is_none());
             excluded.extend(new.filter(|node| root.committed_incarnation(*node).is_none()));
         }
@@ -88,7 +87,7 @@ impl Node {
     async fn replaced_members(&self, replica: &dyn Replica, status: &GroupStatus) -> BTreeSet<NodeId> {
         let members = status.voters.iter().chain(&status.learners).copied();
         if status.group != ROOT_GROUP {
-            let Some(root) = self.replicas.get(ROOT_GROUP) else {
+            let Some(root) = self.root() else {
                 return BTreeSet::new();
             };
             // Other groups follow the root group. If it does not know the incarnation (0), there is nothing to compare.
@@ -103,8 +102,7 @@ impl Node {
         let mut excluded: BTreeSet<NodeId> = {
             let mut replacing = self.replacing();
             replacing.retain(|node, new| {
-                let listed = replica.committed_incarnation(*node);
-                listed.is_some_and(|incarnation| incarnation != *new)
+                replica.committed_incarnation(*node).is_some_and(|incarnation| incarnation != *new)
             });
             replacing.keys().copied().collect()
         };
@@ -126,7 +124,7 @@ impl Node {
         if !self.gossip.unrecognised().contains(&node) {
             return false;
         }
-        let map = self.shared_map.map();
+        let map = self.map();
         let Some(entry) = map.nodes.get(&node) else {
             return false;
         };
@@ -138,8 +136,7 @@ impl Node {
     /// Returns the incarnation ID under which a node should join a group.
     async fn incarnation_to_add(&self, group: GroupId, node: NodeId, address: &str) -> Result<u64, String> {
         if group != ROOT_GROUP {
-            let root = self.replicas.get(ROOT_GROUP);
-            let root = root.ok_or("the node is shutting down")?;
+            let root = self.root().ok_or("the node is shutting down")?;
             let incarnation = root.committed_incarnation(node);
             return incarnation.ok_or_else(|| format!("the root group does not list node {node} yet"));
         }
@@ -159,14 +156,11 @@ impl Node {
     async fn execute(&self, replica: &dyn Replica, map: &Map, step: &MemberStep) -> Result<(), String> {
         match step.clone() {
             MemberStep::AddLearner(node) => {
-                let entry = map.nodes.get(&node);
-                let entry = entry.ok_or("the node is no longer in the cluster")?;
+                let entry = map.nodes.get(&node).ok_or("the node is no longer in the cluster")?;
                 let address = entry.peer_address.clone();
                 let group = replica.handle().id();
                 let incarnation = self.incarnation_to_add(group, node, &address).await?;
-                let peer = Peer { address, incarnation };
-                let added = replica.add_learner(node, peer).await;
-                added.map_err(|failure| failure.to_string())
+                replica.add_learner(node, Peer { address, incarnation }).await.map_err(|failure| failure.to_string())
             }
             MemberStep::SetVoters(voters) => {
                 // A newcomer's last known lag says nothing about whether it still runs.
@@ -175,12 +169,10 @@ impl Node {
                         return Err(format!("node {node} does not answer, so it cannot become a voter"));
                     }
                 }
-                let set = replica.set_voters(voters).await;
-                set.map_err(|failure| failure.to_string())
+                replica.set_voters(voters).await.map_err(|failure| failure.to_string())
             }
             MemberStep::RemoveLearners(nodes) => {
-                let removed = replica.remove_learners(nodes).await;
-                removed.map_err(|failure| failure.to_string())
+                replica.remove_learners(nodes).await.map_err(|failure| failure.to_string())
             }
             MemberStep::HandOver(to) => {
                 let describe = |error: TransferRefused| error.to_string();

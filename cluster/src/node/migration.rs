@@ -7,7 +7,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 
 use futures::future::join_all;
 use onsale_log::v1::map_change::Change;
-use onsale_map::{NodeId, level};
+use onsale_map::{CollectMap as _, NodeId, level};
 use tokio::time::Instant;
 
 use super::{Cluster, Node, RaiseFailure};
@@ -68,14 +68,12 @@ impl Cluster {
 
     /// Tells the peers that this node is prepared for the level to rise.
     pub fn allow_migration(&self) {
-        let progress = &self.inner.migration;
-        progress.is_prepared.store(true, Ordering::Release);
+        self.inner.migration.is_prepared.store(true, Ordering::Release);
     }
 
     /// Lets this node serve.
     pub fn end_migration(&self) {
-        let progress = &self.inner.migration;
-        progress.has_ended.store(true, Ordering::Release);
+        self.inner.migration.has_ended.store(true, Ordering::Release);
     }
 
     /// Raises the level to [`level::SERVED`] without waiting for those of the `lost` nodes that do not respond.
@@ -101,11 +99,11 @@ impl Node {
 
     /// A new cluster has no groups until its level has been raised, and needs no migration.
     pub(super) fn is_below_served(&self) -> bool {
-        self.shared_map.level() < level::SERVED && !self.shared_map.map().groups.is_empty()
+        self.shared_map.level() < level::SERVED && !self.map().groups.is_empty()
     }
 
     fn migration_obstacles(&self, since: Instant) -> BTreeMap<NodeId, MigrationObstacle> {
-        let map = self.shared_map.map();
+        let map = self.map();
         if map.log_level() >= level::SERVED {
             return BTreeMap::new();
         }
@@ -116,7 +114,7 @@ impl Node {
             Some(false) => Some((*node, MigrationObstacle::Unprepared)),
             None => Some((*node, MigrationObstacle::Silent)),
         };
-        map.nodes.keys().filter_map(obstacle).collect()
+        map.nodes.keys().filter_map(obstacle).collect_map()
     }
 
     /// Raises the level if every node is prepared. The root group's leader calls it repeatedly.

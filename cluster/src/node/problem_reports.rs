@@ -1,18 +1,17 @@
 //! Carries each node's report of its problems with gossip, which needs neither a quorum nor disk space.
 
 use std::collections::BTreeMap;
-use std::sync::PoisonError;
 
 use onsale_log::peer::v1::ProblemReport;
-use onsale_map::NodeId;
+use onsale_map::{CollectMap as _, NodeId};
 
 use super::Cluster;
+use crate::mutex::lock;
 
 impl Cluster {
     /// Changes the report that this node gives its peers.
     pub fn update_problem_report(&self, update: impl FnOnce(&mut ProblemReport)) {
-        let report = self.inner.problems.lock();
-        let mut report = report.unwrap_or_else(PoisonError::into_inner);
+        let mut report = lock(&self.inner.problems);
         update(report.get_or_insert_default());
     }
 
@@ -26,6 +25,6 @@ impl Cluster {
             .filter(|(node, _)| alive.contains(node))
             .filter_map(|(node, (_, outlook))| Some((node, outlook.problems?)))
             .chain(own.map(|report| (self.node_id(), report)))
-            .collect()
+            .collect_map()
     }
 }

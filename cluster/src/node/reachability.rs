@@ -50,8 +50,7 @@ impl Reachability {
     /// to every node, so it does not affect the comparison.
     pub(super) fn better_peers(&self) -> impl Iterator<Item = (&NodeId, &View)> {
         let own = self.broken_links(self.own);
-        let views = self.views.iter();
-        views.filter(move |(node, view)| view.is_eligible && self.broken_links(**node) < own)
+        self.views.iter().filter(move |(node, view)| view.is_eligible && self.broken_links(**node) < own)
     }
 
     /// Returns the better connected voters that reach a majority of working replicas.

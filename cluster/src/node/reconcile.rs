@@ -10,9 +10,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_map::{GroupId, Map, NodeId, Placement, ROOT_GROUP, Term};
-use tokio::time::{Instant, MissedTickBehavior, interval};
+use tokio::time::Instant;
 
-use super::Node;
+use super::{Node, ticker};
 use crate::bugs::{Bug, planted};
 use crate::types::{Peer, Vote};
 
@@ -36,8 +36,7 @@ impl Removal {
 impl Node {
     pub(super) async fn reconcile_loop(self: Arc<Self>) {
         let mut version = self.shared_map.version();
-        let mut tick = interval(self.gossip_period());
-        tick.set_missed_tick_behavior(MissedTickBehavior::Delay);
+        let mut tick = ticker(self.gossip_period());
         let mut leftovers = self.find_leftovers().await;
         loop {
             tokio::select! {
@@ -71,9 +70,9 @@ impl Node {
     /// (`scrub.rs`) waits until all older snapshots are gone, so it would otherwise never finish.
     async fn remove_leftovers(&self, leftovers: &mut BTreeSet<GroupId>) {
         for group in std::mem::take(leftovers) {
-            let is_elsewhere = (self.shared_map.map().groups.get(&group))
+            let is_elsewhere = (self.map().groups.get(&group))
                 .is_some_and(|placement| !placement.replicas.contains(&self.config.node_id))
-                && !self.shared_map.map().is_standby(self.config.node_id);
+                && !self.map().is_standby(self.config.node_id);
             // A replica that was stopped because its state diverged from its peers' keeps its files.
             let is_in_use = self.replicas.get(group).is_some()
                 || self.log.has_entries(group)
@@ -113,14 +112,14 @@ impl Node {
     /// Resets the progress recorded for an earlier replica of a group, before a new one starts. Also persists the last
     /// forced takeover, because after a restart the replica may lead while the local map is still outdated.
     async fn prepare_replica(&self, group: GroupId) -> std::io::Result<()> {
-        self.fence.extend(&self.shared_map.map().fencing).await?;
+        self.fence.extend(&self.map().fencing).await?;
         self.completeness.reset(group, &self.snapshots).await?;
         self.erasures.reset(group).await
     }
 
     /// Returns the groups placed here, and those that still have a local log, since they may still depend on this node.
     fn own_groups(&self) -> BTreeSet<GroupId> {
-        let map = self.shared_map.map();
+        let map = self.map();
         let mut groups = self.log.groups();
         groups.retain(|group| map.groups.contains_key(group) && self.log.has_entries(*group));
         groups.extend(map.replicated_groups(self.config.node_id));
@@ -134,7 +133,7 @@ impl Node {
     /// Writes the first membership of each new group whose first replica is here. A placement's epoch counts its
     /// changes, so a group is new only in epoch 1. All later replicas are added by the group's leader.
     async fn initialise_new(&self) {
-        let map = self.shared_map.map();
+        let map = self.map();
         for (group, placement) in &map.groups {
             let first = placement.replicas.first() == Some(&self.config.node_id);
             if !first || placement.epoch != 1 {
@@ -158,12 +157,11 @@ impl Node {
 
     /// Deletes the replicas that the map has placed elsewhere and their leaders have removed.
     async fn stop_moved(&self) {
-        let map = self.shared_map.map();
+        let map = self.map();
         let node = self.config.node_id;
         let holds_all = map.is_standby(node) || self.fence.pending_fencing(&map).is_some();
         for (group, replica) in self.replicas.all() {
-            let placement = map.groups.get(&group);
-            let placed_here = placement.is_some_and(|it| it.replicas.contains(&node));
+            let placed_here = map.groups.get(&group).is_some_and(|it| it.replicas.contains(&node));
             if group == ROOT_GROUP || placed_here || holds_all {
                 continue;
             }
@@ -198,15 +196,13 @@ impl Node {
     /// Returns whether the local replica is empty, and its leader does not list it. If the group still has its first
     /// membership, at log index 0, such a replica never gets a `Removal`.
     fn never_joined(&self, group: GroupId) -> bool {
-        let node = self.config.node_id;
-        let is_unlisted = (self.gossip.leader_report(group, None))
-            .is_some_and(|(_, it)| !it.voters.contains(&node) && !it.learners.contains(&node));
-        is_unlisted && !self.log.has_entries(group)
+        let report = self.gossip.leader_report(group, None);
+        report.is_some_and(|(_, it)| !it.lists(self.config.node_id)) && !self.log.has_entries(group)
     }
 
     /// Returns a placement's nodes with their addresses and incarnation IDs, or `None` while any is unknown.
     fn members_of(&self, map: &Map, placement: &Placement) -> Option<BTreeMap<NodeId, Peer>> {
-        let root = self.replicas.get(ROOT_GROUP)?;
+        let root = self.root()?;
         let peer = |id: &NodeId| {
             let peer = Peer {
                 address: map.nodes.get(id)?.peer_address.clone(),
@@ -221,11 +217,10 @@ impl Node {
     pub(super) fn removal(&self, group: GroupId, since: Option<Instant>) -> Option<Removal> {
         let node = self.config.node_id;
         let (leader, report) = self.gossip.leader_report(group, since)?;
-        let is_member = report.voters.contains(&node) || report.learners.contains(&node);
         // The membership must be committed and not joint (`settled`). Its log index is needed too, for the replica to
         // return safely later.
         let is_final = report.settled && report.members_index > 0;
-        (leader != node && !is_member && is_final).then_some(Removal {
+        (leader != node && !report.lists(node) && is_final).then_some(Removal {
             term: report.term,
             leader,
             members_index: report.members_index,

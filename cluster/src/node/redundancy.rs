@@ -2,7 +2,7 @@
 
 use onsale_log::v1::PutGroup;
 use onsale_log::v1::map_change::Change;
-use onsale_map::{GroupId, Map, NodeId, NodeState, ROOT_GROUP};
+use onsale_map::{GroupId, Map, NodeId, NodeState};
 
 use super::{AdminFailure, Cluster, Node};
 use crate::placement::tolerated_failures;
@@ -46,12 +46,11 @@ impl Cluster {
 
 impl Node {
     pub(super) fn underreplicated_groups(&self) -> Vec<GroupId> {
-        let (map, alive) = (self.shared_map.map(), self.alive());
+        let (map, alive) = (self.map(), self.alive());
         if is_single_node(&map) {
             return Vec::new();
         }
-        let replicas = self.replicas.all().into_iter();
-        let reduced = replicas.filter(|(_, replica)| {
+        let reduced = self.replicas.all().into_iter().filter(|(_, replica)| {
             let voters = replica.status().voters;
             // A majority must remain after the promised number of further failures.
             let needed = voters.len() / 2 + 1 + tolerated_failures(self.config.replicas);
@@ -69,13 +68,11 @@ impl Node {
         let alive = self.alive();
         let has_substitute = |group: &GroupId| {
             let is_free = |other: &&NodeId| !map.groups[group].replicas.contains(other);
-            let mut free = alive.iter().filter(is_free);
-            free.any(|other| state(other) == Some(NodeState::Active))
+            alive.iter().filter(is_free).any(|other| state(other) == Some(NodeState::Active))
         };
         // A group of even size tolerates as many failures with one replica fewer.
         let is_needed = |group: &GroupId| map.groups[group].replicas.len() % 2 == 1;
-        let root = self.replicas.get(ROOT_GROUP);
-        let voters = root.map(|root| root.status().voters).unwrap_or_default();
+        let voters = self.root_voters();
         let wanted = crate::placement::spread_root_members(map, &voters, &alive);
         let keeps_vote = wanted.is_some_and(|wanted| wanted.voters.contains(&node));
         let mut needed = map.groups_on(node).filter(is_needed);

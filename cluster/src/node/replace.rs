@@ -5,7 +5,7 @@
 //! The *incarnation ID* is a random ID that each new data directory gets.
 
 use std::collections::BTreeMap;
-use std::sync::{MutexGuard, PoisonError};
+use std::sync::MutexGuard;
 
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
@@ -16,6 +16,7 @@ use tokio::time::{Instant, sleep, timeout};
 
 use super::admin::AdminFailure;
 use super::{Cluster, Node};
+use crate::mutex::lock;
 
 impl Cluster {
     /// Replaces a node's lost data directory with its current one. `at` is its peer address, if that has changed.
@@ -32,8 +33,7 @@ impl Node {
         loop {
             let is_done = match self.leader(ROOT_GROUP) {
                 Some(leader) if leader == self.config.node_id => {
-                    let replaced = self.replace_here(node, at).await;
-                    return replaced.map_err(AdminFailure::Refused);
+                    return self.replace_here(node, at).await.map_err(AdminFailure::Refused);
                 }
                 Some(leader) => self.forward_replace(leader, node, at).await?,
                 None => false,
@@ -70,8 +70,7 @@ impl Node {
 
     /// Builds the error message that lists the root group's unreachable voters.
     async fn no_quorum_message(&self) -> String {
-        let root = self.replicas.get(ROOT_GROUP);
-        let voters = root.map(|root| root.status().voters).unwrap_or_default();
+        let voters = self.root_voters();
         let reachable = join_all(voters.iter().map(|voter| self.is_reachable(*voter))).await;
         let missing: Vec<String> = voters
             .iter()
@@ -90,11 +89,9 @@ impl Node {
 
     /// Performs the replacement on the root leader.
     pub(crate) async fn replace_here(&self, node: NodeId, at: Option<&str>) -> Result<(), String> {
-        let map = self.shared_map.map();
-        let entry = map.nodes.get(&node);
-        let entry = entry.ok_or_else(|| format!("there is no node {node}"))?;
-        let root = self.replicas.get(ROOT_GROUP);
-        let root = root.ok_or("the node is shutting down")?;
+        let map = self.map();
+        let entry = map.nodes.get(&node).ok_or_else(|| format!("there is no node {node}"))?;
+        let root = self.root().ok_or("the node is shutting down")?;
         let address = at.unwrap_or(&entry.peer_address);
         // Ask the process at that address for its identity. It must be the same node, with a new and empty directory.
         let peer = match self.peers.handshake(address, &self.dir).await {
@@ -139,8 +136,7 @@ impl Node {
                 sleep(self.config.heartbeat() / 4).await;
             }
         };
-        let result = timeout(self.leader_timeout(), until_listed).await;
-        result.map_err(|_| {
+        timeout(self.leader_timeout(), until_listed).await.map_err(|_| {
             format!(
                 "the root group has not added node {node} yet: repeat the command to see its \
                  progress"
@@ -180,18 +176,16 @@ impl Node {
     }
 
     async fn write_for_replacement(&self, change: Change) -> Result<(), String> {
-        let result = self.change_map(change).await;
-        result.map(drop).map_err(|failure| format!("{failure}. Repeat the command"))
+        self.change_map(change).await.map(drop).map_err(|failure| format!("{failure}. Repeat the command"))
     }
 
     /// Locks the pending replacements: each node with the incarnation ID of its new data directory.
     pub(super) fn replacing(&self) -> MutexGuard<'_, BTreeMap<NodeId, u64>> {
-        self.replacing.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.replacing)
     }
 }
 
 /// Returns the sale groups whose only replica is on `node`.
 fn sole_replicas(map: &Map, node: NodeId) -> Vec<GroupId> {
-    let groups = map.groups.iter();
-    groups.filter(|(_, placement)| placement.replicas == [node]).map(|(group, _)| *group).collect()
+    map.groups.iter().filter(|(_, placement)| placement.replicas == [node]).map(|(group, _)| *group).collect()
 }

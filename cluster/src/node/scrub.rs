@@ -66,7 +66,7 @@ impl Node {
         if let Some(replica) = self.replicas.get(group) {
             return replica.status().applied >= index;
         }
-        let map = self.shared_map.map();
+        let map = self.map();
         let is_placed_here = map.replicated_groups(self.config.node_id).any(|own| own == group);
         self.has_current_map() && !is_placed_here && !self.log.has_entries(group)
     }

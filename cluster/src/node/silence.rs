@@ -36,7 +36,7 @@ impl Quiet {
     }
 
     /// Adds the time since the last check, and returns whether a probe is due.
-    fn check(&mut self, heard_at: Instant, (last, now): (Instant, Instant), interval: Duration) -> bool {
+    fn check(&mut self, heard_at: Instant, last: Instant, now: Instant, interval: Duration) -> bool {
         if heard_at != self.heard_at {
             *self = Quiet::new(heard_at);
         }
@@ -78,7 +78,7 @@ impl Node {
                 let liveness = self.peers.liveness(node);
                 let heard_at = liveness.heard_at();
                 let quiet = peers.entry(node).or_insert_with(|| Quiet::new(heard_at));
-                if quiet.check(heard_at, (last, now), interval) {
+                if quiet.check(heard_at, last, now, interval) {
                     calls.push(timeout(limit, self.probe_quiet_peer(node).boxed()).map(drop).boxed());
                 }
                 if quiet.duration < limit {
@@ -115,7 +115,7 @@ impl Node {
     }
 
     fn leads_remote_group(&self, node: NodeId) -> bool {
-        let map = self.shared_map.map();
+        let map = self.map();
         let mut groups = map.groups.keys().copied();
         groups.any(|group| self.replicas.get(group).is_none() && self.gossip.leader(group) == Some(node))
     }
@@ -138,7 +138,7 @@ mod tests {
             (5_250, 40, 410, false),
             (5_350, 5_340, 10, false),
         ] {
-            let is_due = quiet.check(at(heard), (at(last), at(now)), Duration::from_millis(100));
+            let is_due = quiet.check(at(heard), at(last), at(now), Duration::from_millis(100));
             assert_eq!((quiet.duration.as_millis(), is_due), (quiet_ms, is_probed));
             last = now;
         }

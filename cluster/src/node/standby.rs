@@ -2,19 +2,21 @@
 //! replicas is complete. A forced takeover may lose whatever was committed after that time.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_log::peer::v1 as pb;
-use onsale_map::{GroupId, Map, MapRejection, NodeDescription, NodeId, NodeState, ROOT_GROUP};
+use onsale_map::{CollectMap as _, GroupId, Map, MapRejection, NodeDescription, NodeId, NodeState, ROOT_GROUP};
 use tokio::time::Instant;
 
 use super::{AdminFailure, Cluster, MapFailure, Node};
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
+use crate::restore::MetadataFile;
 use crate::snapshot::SnapshotStore;
 
 /// The file in the snapshot directory. Each line has a group's ID and its `until_ms`.
-const PROGRESS_FILE: crate::restore::MetadataFile = crate::restore::MetadataFile::Complete;
+const PROGRESS_FILE: MetadataFile = MetadataFile::Complete;
 /// The number of gossip periods between writes of that file.
 const SAVE_PERIODS: u32 = 10;
 
@@ -63,7 +65,7 @@ impl StandbyProgress {
             Some((group.parse().ok()?, Progress { until_ms, goal }))
         };
         let text = String::from_utf8_lossy(&contents);
-        let state = State { groups: text.lines().filter_map(parse_line).collect(), ..State::default() };
+        let state = State { groups: text.lines().filter_map(parse_line).collect_map(), ..State::default() };
         StandbyProgress { state: Mutex::new(state), metrics }
     }
 
@@ -85,7 +87,7 @@ impl StandbyProgress {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 
@@ -97,15 +99,13 @@ impl State {
     /// Returns the lag of the slowest replica. One that was never complete counts from when the node became a standby.
     fn lag(&mut self, map: &Map, now_ms: u64) -> Duration {
         let since_ms = *self.standby_since_ms.get_or_insert(now_ms);
-        let groups = map.groups.keys().copied().chain([ROOT_GROUP]);
-        let times = groups.map(|group| self.until_ms(group));
+        let times = map.groups.keys().copied().chain([ROOT_GROUP]).map(|group| self.until_ms(group));
         let oldest_ms = times.map(|ms| if ms == 0 { since_ms } else { ms }).min();
         Duration::from_millis(now_ms.saturating_sub(oldest_ms.unwrap_or(now_ms)))
     }
 
     fn encode(&self) -> String {
-        let lines = self.groups.iter();
-        lines.map(|(group, progress)| format!("{group} {}\n", progress.until_ms)).collect()
+        self.groups.iter().map(|(group, progress)| format!("{group} {}\n", progress.until_ms)).collect()
     }
 }
 
@@ -130,7 +130,6 @@ impl Cluster {
 }
 
 fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
-    // The log level is the version of the replicated log's commands and rules that the cluster has agreed to use.
     if map.log_level() < NodeDescription::LEVEL {
         return Err("standbys need log level 2: wait for the migration, which `onsale ctl upgrade` shows".into());
     }
@@ -142,8 +141,7 @@ fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
     if site.is_empty() {
         return Err(format!("node {node} has no site: set node.site and restart it"));
     }
-    let mut active = map.nodes.keys().copied().filter(is_active);
-    if let Some(other) = active.find(|other| map.site(*other) == site) {
+    if let Some(other) = map.nodes.keys().copied().filter(is_active).find(|other| map.site(*other) == site) {
         return Err(format!("node {other} sells at site {site}: a standby must be at a different site"));
     }
     match map.standbys().find(|other| map.site(*other) != site) {
@@ -159,11 +157,10 @@ fn check_can_stand_by(map: &Map, node: NodeId) -> Result<(), String> {
 impl Node {
     /// Returns the commit index of each group that this node leads with a quorum. Empty if there are no standbys.
     pub(super) fn leader_commit_indexes(&self) -> Vec<pb::Acknowledged> {
-        if self.shared_map.map().standbys().next().is_none() {
+        if self.map().standbys().next().is_none() {
             return Vec::new();
         }
-        let replicas = self.replicas.all().into_iter();
-        let led = replicas.filter(|(group, _)| self.leader(*group) == Some(self.config.node_id));
+        let led = self.replicas.all().into_iter().filter(|(group, _)| self.leader(*group) == Some(self.config.node_id));
         led.map(|(group_id, replica)| pb::Acknowledged { group_id, index: replica.status().committed }).collect()
     }
 
@@ -177,7 +174,7 @@ impl Node {
 
     /// Compares the local replicas with the commit indexes that their leaders reported in the last gossip round.
     pub(super) async fn measure_completeness(&self) {
-        let (map, completeness) = (self.shared_map.map(), &self.completeness);
+        let (map, completeness) = (self.map(), &self.completeness);
         let is_standby = map.is_standby(self.config.node_id);
         if !is_standby {
             completeness.lock().standby_since_ms = None;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::io;
 use std::sync::atomic::{AtomicBool, AtomicU64};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use futures::future::BoxFuture;
 use onsale_log::peer::v1::peer_service_server::PeerServiceServer;
@@ -21,6 +21,7 @@ use crate::config::Config;
 use crate::data_dir::{DataDirError, Inspection};
 use crate::log::{Log, LogMetrics};
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
 use crate::network::date::DateLayer;
 use crate::network::dialer::{Dialer, MESSAGE_BYTES_MAX};
 use crate::network::fence::Fence;
@@ -155,8 +156,7 @@ async fn start_inner<R: AsyncRuntime>(
     .await?;
     let snapshots = SnapshotStore::open(&components, level.clone()).await;
     let snapshots = snapshots.map_err(StartFailure::Snapshots)?;
-    let stopped_replicas = snapshots.stopped().await;
-    let stopped_replicas = stopped_replicas.map_err(StartFailure::Snapshots)?;
+    let stopped_replicas = snapshots.stopped().await.map_err(StartFailure::Snapshots)?;
     if stopped_replicas.contains(&ROOT_GROUP) {
         return Err(StartFailure::RootStopped);
     }
@@ -167,16 +167,15 @@ async fn start_inner<R: AsyncRuntime>(
         return Err(StartFailure::Expelled);
     }
     let standby_progress = super::standby::StandbyProgress::open(&snapshots, metrics.clone()).await;
-    let lease = super::lease::Lease::open(&config, &snapshots, metrics.clone()).await;
-    let lease = lease.map_err(StartFailure::Snapshots)?;
+    let lease =
+        super::lease::Lease::open(&config, &snapshots, metrics.clone()).await.map_err(StartFailure::Snapshots)?;
     if dir.starts == 1 && !dir.is_legacy {
         let node = config.node_id;
         tracing::info!(node, "the data directory was empty: this node starts without events or orders");
     }
-    let restored = snapshots.read_metadata(crate::restore::RESTORED_FILE).await;
+    let restored = snapshots.read_metadata(crate::restore::MetadataFile::Restored).await;
     let is_restored = !restored.map_err(StartFailure::Snapshots)?.is_empty();
-    let erasures = super::erasures::Erasures::open(snapshots.clone()).await;
-    let erasures = erasures.map_err(StartFailure::Snapshots)?;
+    let erasures = super::erasures::Erasures::open(snapshots.clone()).await.map_err(StartFailure::Snapshots)?;
     // Assemble the node.
     let gossip = gossip::Gossip::new(metrics.clone());
     let cross_check = Arc::new(CrossCheck::new(metrics.clone(), stopped_replicas));
@@ -263,8 +262,7 @@ async fn start_inner<R: AsyncRuntime>(
     // A sole founder has no peers to wait for, so it creates the cluster at once.
     if node.config.founders.len() == 1 && node.config.founders[0].id == node.config.node_id {
         let alone = BTreeMap::from([(node.config.node_id, dir.id.incarnation)]);
-        let result = node.bootstrap(&alone).await;
-        result.map_err(|failure| StartFailure::Found(failure.to_string()))?;
+        node.bootstrap(&alone).await.map_err(|failure| StartFailure::Found(failure.to_string()))?;
     }
     node.spawn_loops();
     Ok(node)
@@ -325,35 +323,32 @@ impl Node {
                 }
             }
         };
-        self.track_task(self.components.spawn(serving));
+        self.spawn(serving);
         Ok(())
     }
 
     fn spawn_loops(self: &Arc<Self>) {
-        self.track_task(self.components.spawn(self.clone().handshake_loop()));
-        self.track_task(self.components.spawn(self.clone().address_loop()));
-        self.track_task(self.components.spawn(self.clone().reconcile_loop()));
-        self.track_task(self.components.spawn(self.clone().members_loop()));
-        self.track_task(self.components.spawn(self.clone().controller_loop()));
-        self.track_task(self.components.spawn(self.clone().gossip_loop()));
-        self.track_task(self.components.spawn(self.clone().silence_loop()));
-        self.track_task(self.components.spawn(self.clone().expulsion_loop()));
-        self.track_task(self.components.spawn(self.clone().level_loop()));
-        self.track_task(self.components.spawn(self.clone().maintenance_loop()));
-        self.track_task(self.components.spawn(self.clone().scrub_loop()));
-        self.track_task(self.components.spawn(self.clone().upload_loop()));
+        self.spawn(self.clone().handshake_loop());
+        self.spawn(self.clone().address_loop());
+        self.spawn(self.clone().reconcile_loop());
+        self.spawn(self.clone().members_loop());
+        self.spawn(self.clone().controller_loop());
+        self.spawn(self.clone().gossip_loop());
+        self.spawn(self.clone().silence_loop());
+        self.spawn(self.clone().expulsion_loop());
+        self.spawn(self.clone().level_loop());
+        self.spawn(self.clone().maintenance_loop());
+        self.spawn(self.clone().scrub_loop());
+        self.spawn(self.clone().upload_loop());
         if self.config.awaits_witness {
-            self.track_task(self.components.spawn(self.clone().permit_loop()));
-            self.track_task(self.components.spawn(self.clone().witness_loop()));
+            self.spawn(self.clone().permit_loop());
+            self.spawn(self.clone().witness_loop());
         }
     }
 
     async fn stop(self: Arc<Self>) {
         self.transfer_all().await;
-        let tasks = {
-            let mut tasks = self.tasks.lock().unwrap_or_else(PoisonError::into_inner);
-            std::mem::take(&mut *tasks)
-        };
+        let tasks = std::mem::take(&mut *lock(&self.tasks));
         for task in &tasks {
             task.abort();
         }

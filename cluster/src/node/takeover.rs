@@ -22,7 +22,7 @@ use onsale_log::peer::v1 as pb;
 use onsale_log::peer::v1::take_over_request::Step;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{PutGroup, Recovery, RecoveryKind, RecoveryStep, SurvivingLog, SwitchSite};
-use onsale_map::{AcceptedLoss, Fencing, GroupId, Map, NodeId, NodeState, ROOT_GROUP, Term, level};
+use onsale_map::{AcceptedLoss, CollectMap as _, Fencing, GroupId, Map, NodeId, NodeState, ROOT_GROUP, Term, level};
 use survey::Reports;
 pub use survey::{BestCopy, SiteProgress};
 use tokio::time::{Instant, sleep, timeout};
@@ -57,7 +57,7 @@ impl Cluster {
         let call = inner.components.enter(inner.try_on_all(&nodes, |_| None));
         let results = call.await.into_iter();
         let reports = results.filter_map(|(node, result)| Some((node, result.ok()?)));
-        SiteProgress::new(&map, site.unwrap_or_default(), &nodes, &reports.collect())
+        SiteProgress::new(&map, site.unwrap_or_default(), &nodes, &reports.collect_map())
     }
 
     /// Starts a planned takeover, which loses nothing. The currently active nodes become standbys.
@@ -77,7 +77,7 @@ impl Cluster {
             return Err(AdminFailure::Refused(reason));
         }
         let survey = self.site_progress(Some(site)).await;
-        let since_ms = (self.inner.confirmed_now_ms()).saturating_sub(PLANNED_LAG_MAX_MS);
+        let since_ms = self.inner.confirmed_now_ms().saturating_sub(PLANNED_LAG_MAX_MS);
         survey.check_caught_up(since_ms).map_err(AdminFailure::Refused)?;
         self.change_map(self.inner.site_change(&map, nodes, None)).await?;
         Ok(())
@@ -99,7 +99,7 @@ impl Cluster {
     /// Removes the lost nodes from the map, and places the groups on the surviving ones.
     pub async fn finish_takeover(&self, takeover: &ForcedTakeover) -> Result<(), AdminFailure> {
         let nodes = takeover.survey.nodes.clone();
-        let switch = (self.inner).site_change(&self.map(), nodes, Some(takeover));
+        let switch = self.inner.site_change(&self.map(), nodes, Some(takeover));
         self.change_map(switch).await?;
         Ok(())
     }
@@ -114,7 +114,7 @@ impl Node {
     ) -> Result<Option<ForcedTakeover>, String> {
         let lock = self.coordinator_lock.try_lock();
         let _guard = lock.map_err(|_| "this node is already coordinating a takeover")?;
-        let map = self.shared_map.map();
+        let map = self.map();
         let mut nodes = require_nodes_at(&map, site)?;
         // An interrupted takeover is always repeated, so these checks apply only to a new one.
         if self.fence.pending_fencing(&map).is_none() {
@@ -136,8 +136,7 @@ impl Node {
             .run_on_all(&nodes, |_| None)
             .await
             .map_err(|reason| format!("{reason}. If that node is permanently lost, exclude it with --without"))?;
-        let takeover = self.expel_others(&map, site, nodes, reports, loss).await;
-        takeover.map(Some)
+        self.expel_others(&map, site, nodes, reports, loss).await.map(Some)
     }
 
     /// Expels all other nodes, and makes `nodes` the members of every group. `reports` are their initial states.
@@ -240,7 +239,7 @@ impl Node {
                 let replica = self.replicas.get(group).zip(goal);
                 replica.is_some_and(|(replica, goal)| replica.status().applied >= goal)
             };
-            let map = self.shared_map.map();
+            let map = self.map();
             let mut groups = [ROOT_GROUP].into_iter().chain(map.groups.keys().copied());
             let Some(group) = groups.find(|group| !has_resumed(*group)) else {
                 return Ok(());
@@ -255,8 +254,7 @@ impl Node {
     /// Returns whether every group has a live leader among `nodes`.
     fn are_led_by(&self, map: &Map, nodes: &[NodeId]) -> bool {
         let (groups, alive) = (self.observe().groups, self.alive());
-        let leaders = map.groups.keys().map(|id| Some(groups.get(id)?.leader));
-        let mut leaders = leaders.chain([self.leader(ROOT_GROUP)]);
+        let mut leaders = map.groups.keys().map(|id| Some(groups.get(id)?.leader)).chain([self.leader(ROOT_GROUP)]);
         leaders.all(|leader| leader.is_some_and(|node| nodes.contains(&node) && alive.contains(&node)))
     }
 
@@ -298,8 +296,7 @@ impl Node {
     /// Runs a step on all nodes, and fails with the first node that failed. Without a step, a node only reports its
     /// state.
     async fn run_on_all(&self, nodes: &[NodeId], step: impl Fn(NodeId) -> Option<Step>) -> Result<Reports, String> {
-        let reports = self.try_on_all(nodes, step).await.into_iter();
-        let results = reports.map(|(node, result)| match result {
+        let results = self.try_on_all(nodes, step).await.into_iter().map(|(node, result)| match result {
             Ok(report) => Ok((node, report)),
             Err(reason) => Err(format!("node {node}: {reason}")),
         });
@@ -312,7 +309,7 @@ impl Node {
         step: impl Fn(NodeId) -> Option<Step>,
     ) -> BTreeMap<NodeId, Result<pb::TakeOverResponse, String>> {
         let calls = Vec::from_iter(nodes.iter().map(|id| self.run_on(*id, step(*id))));
-        nodes.iter().copied().zip(join_all(calls).await).collect()
+        nodes.iter().copied().zip(join_all(calls).await).collect_map()
     }
 
     async fn run_on(&self, node: NodeId, step: Option<Step>) -> Result<pb::TakeOverResponse, String> {
@@ -347,8 +344,7 @@ fn require_nodes_at(map: &Map, site: &str) -> Result<Vec<NodeId>, String> {
 
 /// Returns whether `nodes` are exactly the active nodes.
 fn is_active_set(map: &Map, nodes: &[NodeId]) -> bool {
-    let mut all = map.nodes.values();
-    all.all(|node| (node.state == NodeState::Active) == nodes.contains(&node.id))
+    map.nodes.values().all(|node| (node.state == NodeState::Active) == nodes.contains(&node.id))
 }
 
 /// Returns a term well above `highest`. It depends on this node's `rank` in the site, so no other node chooses it.

@@ -12,7 +12,7 @@ use std::collections::BTreeMap;
 use futures::future::join_all;
 use onsale_log::peer::v1 as pb;
 use onsale_log::peer::v1::take_over_request::Step;
-use onsale_map::{Fencing, GroupId, NodeId, ROOT_GROUP, Term};
+use onsale_map::{CollectMap as _, Fencing, GroupId, NodeId, Term};
 use tokio::time::timeout;
 
 use super::Node;
@@ -41,8 +41,7 @@ impl Node {
             Some(Step::Force(force)) => self.force_members(force).await?,
         }
         // Report each replica's log, and the root group's members with their current addresses.
-        let replicas = self.replicas.all().into_iter();
-        let copies = replicas.map(|(group, replica)| async move {
+        let copies = self.replicas.all().into_iter().map(|(group, replica)| async move {
             let (committed, term_ends) = self.log.tail(group);
             let mut inventory = None;
             if needs_inventory && let Some(last) = term_ends.last() {
@@ -60,11 +59,11 @@ impl Node {
             }
         });
         let copies = join_all(copies).await.into_iter();
-        let members = self.replicas.get(ROOT_GROUP).map(|root| root.members());
-        let map = self.shared_map.map();
+        let members = self.root().map(|root| root.members());
+        let map = self.map();
         let members = members.into_iter().flatten().map(|(node_id, peer)| pb::Member {
             node_id,
-            peer_address: (map.nodes.get(&node_id)).map_or(peer.address, |node| node.peer_address.clone()),
+            peer_address: map.nodes.get(&node_id).map_or(peer.address, |node| node.peer_address.clone()),
             incarnation: peer.incarnation,
         });
         let unfinished = self.fence.pending_fencing(&map);
@@ -118,15 +117,14 @@ impl Node {
 
     async fn apply_fence(&self, fencing: &Fencing) -> Result<(), String> {
         let _guard = self.takeover_step_lock.lock().await;
-        if fencing.term <= self.shared_map.map().fencing.term {
+        if fencing.term <= self.map().fencing.term {
             return Err("a later takeover has already finished".into());
         }
-        let result = self.fence.extend(fencing).await;
-        result.map_err(|error| format!("cannot write the fence file: {error}"))?;
+        self.fence.extend(fencing).await.map_err(|error| format!("cannot write the fence file: {error}"))?;
         self.erasures.forget_unscrubbed();
         tracing::warn!(term = fencing.term, "starting a forced takeover");
         let replicas = self.replicas.all();
-        let appends = (replicas.iter()).map(|(_, replica)| append(replica.as_ref(), fencing.term, None, Vec::new()));
+        let appends = replicas.iter().map(|(_, replica)| append(replica.as_ref(), fencing.term, None, Vec::new()));
         join_all(appends).await.into_iter().collect()
     }
 
@@ -139,8 +137,8 @@ impl Node {
             let (address, incarnation) = (member.peer_address, member.incarnation);
             (member.node_id, Peer { address, incarnation })
         });
-        let peers: BTreeMap<NodeId, Peer> = peers.collect();
-        let forced = (force.groups.iter()).map(|group| self.force_group(group, force.term, peers.clone()));
+        let peers = peers.collect_map();
+        let forced = force.groups.iter().map(|group| self.force_group(group, force.term, peers.clone()));
         join_all(forced).await.into_iter().collect()
     }
 
@@ -156,7 +154,7 @@ impl Node {
         let replica = self.replicas.get(group);
         let (_, mut term_ends) = self.log.tail(group);
         let last = term_ends.pop();
-        let (replica, last) = (replica.zip(last)).ok_or_else(|| format!("there is no copy of group {group}"))?;
+        let (replica, last) = replica.zip(last).ok_or_else(|| format!("there is no copy of group {group}"))?;
         if last.leader_id.term >= term {
             // An earlier attempt has already appended the membership.
             return Ok(());
@@ -179,6 +177,5 @@ async fn append(replica: &dyn Replica, term: Term, after: Option<LogId>, entries
     let append =
         Append { vote: Vote::new_committed(term, TAKEOVER_LEADER), prev_log_id: after, entries, leader_commit: None };
     let group = replica.handle().id();
-    let appended = replica.append(append).await?;
-    appended.map(drop).map_err(|_| format!("group {group} has advanced to a later term"))
+    replica.append(append).await?.map(drop).map_err(|_| format!("group {group} has advanced to a later term"))
 }

@@ -18,7 +18,7 @@ use onsale_log::peer::v1::upload_service_client::UploadServiceClient;
 use onsale_log::v1::PutUpload;
 use onsale_log::v1::map_change::Change;
 use onsale_map::pictures::{file_entry, is_file, is_intact};
-use onsale_map::{FileReader, NodeId, ROOT_GROUP};
+use onsale_map::{FileReader, NodeId};
 use prometheus::Registry;
 use tokio::time::{Duration, Instant, sleep, timeout, timeout_at};
 use tonic::Code;
@@ -106,7 +106,7 @@ impl Cluster {
 impl Node {
     fn has_copied_uploads(&self) -> bool {
         let has_copied = &self.uploads.has_copied;
-        has_copied.load(Ordering::Acquire) || self.shared_map.map().uploads.files().next().is_none()
+        has_copied.load(Ordering::Acquire) || self.map().uploads.files().next().is_none()
     }
 
     pub(super) fn is_behind_on_uploads(&self) -> bool {
@@ -132,7 +132,7 @@ impl Node {
     }
 
     async fn replicate_upload(&self, upload: &PutUpload) -> Result<(), UploadFailure> {
-        let status = self.replicas.get(ROOT_GROUP).ok_or(MapFailure::NoLeader)?.status();
+        let status = self.root().ok_or(MapFailure::NoLeader)?.status();
         let next_voters = status.pending_voters.as_ref().unwrap_or(&status.voters);
         let has_quorum =
             |stored: &BTreeSet<NodeId>| is_majority(stored, &status.voters) && is_majority(stored, next_voters);
@@ -158,8 +158,7 @@ impl Node {
     async fn send_upload(&self, node: NodeId, upload: &PutUpload) -> Result<(), String> {
         let content = upload.content.clone();
         if node == self.config.node_id {
-            let result = self.write_upload(upload, content).await;
-            return result.map_err(|error| error.to_string());
+            return self.write_upload(upload, content).await.map_err(|error| error.to_string());
         }
         let request = pb::StoreFileRequest { id: upload.id.clone(), organiser: upload.organiser.clone(), content };
         let mut client = self.upload_client(node).ok_or("its address is unknown")?;
@@ -177,7 +176,7 @@ impl Node {
 
     /// Returns the other nodes, starting with those that respond and are at this site.
     fn upload_sources(&self) -> Vec<NodeId> {
-        let (map, alive, mut nodes) = (self.shared_map.map(), self.alive(), self.other_nodes());
+        let (map, alive, mut nodes) = (self.map(), self.alive(), self.other_nodes());
         let site = map.site(self.config.node_id);
         nodes.sort_by_key(|node| (!alive.contains(node), map.site(*node) != site));
         nodes
@@ -203,11 +202,10 @@ impl Node {
 
     /// Waits until a majority of the voters has as many files as a node that is to be removed, if that still answers.
     pub(super) async fn wait_for_upload_copies(&self, leaving: NodeId) -> Result<(), AdminFailure> {
-        if self.shared_map.map().uploads.files().next().is_none() {
+        if self.map().uploads.files().next().is_none() {
             return Ok(());
         }
-        let root = self.replicas.get(ROOT_GROUP);
-        let voters = root.map(|root| root.status().voters).unwrap_or_default();
+        let voters = self.root_voters();
         let deadline = Instant::now() + self.leader_timeout();
         while let Some(needed) = self.count_uploads_on(leaving).await {
             let mut counts = BTreeMap::new();
@@ -240,7 +238,7 @@ impl Node {
     }
 
     fn count_uploads(&self) -> u64 {
-        let (map, files) = (self.shared_map.map(), &self.uploads.files);
+        let (map, files) = (self.map(), &self.uploads.files);
         map.uploads.files().filter(|it| files.has(&it.id)).count() as u64
     }
 

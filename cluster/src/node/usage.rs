@@ -1,17 +1,15 @@
 //! Shares with the peers how much of a common rate limit this node uses. The values travel with gossip, so they are
 //! approximate.
 
-use std::sync::PoisonError;
-
 use onsale_log::peer::v1::Usage;
 
 use super::Cluster;
+use crate::mutex::lock;
 
 impl Cluster {
     /// Publishes this node's usage, and returns that of the peers that have responded recently.
     pub fn exchange_usage(&self, own: Vec<Usage>) -> Vec<Usage> {
-        let usage = &self.inner.usage;
-        *usage.lock().unwrap_or_else(PoisonError::into_inner) = own;
+        *lock(&self.inner.usage) = own;
         let alive = self.inner.alive();
         // An outlook is the status that a peer last reported through gossip.
         let outlooks = self.inner.gossip.outlooks().into_iter();

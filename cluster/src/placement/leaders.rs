@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_map::{GroupId, Map, NodeId};
+use onsale_map::{CollectMap as _, GroupId, Map, NodeId};
 
 use super::{ObservedCluster, ObservedGroup, Step, active_nodes};
 
@@ -12,14 +12,14 @@ use super::{ObservedCluster, ObservedGroup, Step, active_nodes};
 pub(super) fn move_one(map: &Map, observed: &ObservedCluster) -> Option<Step> {
     let all_known = map.groups.keys().all(|id| observed.groups.contains_key(id));
     // After a takeover, each leader picks its own successor, and a second candidate would split the vote.
-    let is_switching = (observed.groups.values()).any(|group| map.is_standby(group.leader));
+    let is_switching = observed.groups.values().any(|group| map.is_standby(group.leader));
     if !all_known || is_switching {
         return None;
     }
-    let mut leads: BTreeMap<NodeId, usize> = active_nodes(map)
+    let mut leads = active_nodes(map)
         .filter(|node| observed.alive.contains(node) && !observed.full.contains(node))
-        .map(|node| (node, 0))
-        .collect();
+        .map(|node| (node, 0_usize))
+        .collect_map();
     for group in observed.groups.values() {
         if let Some(count) = leads.get_mut(&group.leader) {
             *count += 1;

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use onsale_map::{GroupId, Map, NodeId, NodeState, Placement};
+use onsale_map::{CollectMap as _, GroupId, Map, NodeId, NodeState, Placement};
 
 use super::zones::zone_count;
 use super::{ObservedCluster, Step, active_nodes, tolerated_failures};
@@ -62,13 +62,11 @@ fn all_settled(map: &Map, observed: &ObservedCluster) -> bool {
 fn redirect_move(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         let voters = &observed.groups.get(group)?.voters;
-        let newcomers = placement.replicas.iter();
-        let mut newcomers = newcomers.filter(|node| !voters.contains(node));
+        let mut newcomers = placement.replicas.iter().filter(|node| !voters.contains(node));
         let failed_target =
             newcomers.find(|node| must_evacuate(map, **node) || !observed.alive.contains(node)).copied()?;
         // Prefer the replica that the target was to replace, because it already has the data.
-        let mut leaving = voters.iter().copied();
-        let leaving = leaving.find(|node| !placement.replicas.contains(node));
+        let leaving = voters.iter().copied().find(|node| !placement.replicas.contains(node));
         let is_usable = |node: &NodeId| load.contains_key(node) && observed.alive.contains(node);
         let substitute = leaving.filter(is_usable);
         let substitute = substitute.or_else(|| candidate(map, placement, Some(failed_target), observed, load));
@@ -92,7 +90,7 @@ fn must_evacuate(map: &Map, node: NodeId) -> bool {
 
 /// Counts the replicas on each active node.
 fn load(map: &Map) -> BTreeMap<NodeId, usize> {
-    let mut load: BTreeMap<NodeId, usize> = active_nodes(map).map(|node| (node, 0)).collect();
+    let mut load = active_nodes(map).map(|node| (node, 0_usize)).collect_map();
     for node in map.groups.values().flat_map(|placed| &placed.replicas) {
         if let Some(count) = load.get_mut(node) {
             *count += 1;
@@ -103,8 +101,7 @@ fn load(map: &Map) -> BTreeMap<NodeId, usize> {
 
 /// Returns a group's replicas except `leaving`.
 fn staying(placement: &Placement, leaving: Option<NodeId>) -> Vec<NodeId> {
-    let replicas = placement.replicas.iter().copied();
-    replicas.filter(|node| Some(*node) != leaving).collect()
+    placement.replicas.iter().copied().filter(|node| Some(*node) != leaving).collect()
 }
 
 /// Returns a live node that does not hold the group yet. It prefers free disk space, then the zone with the fewest of
@@ -162,8 +159,7 @@ fn add_missing(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, us
 fn spread(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usize>) -> Option<Step> {
     map.groups.iter().find_map(|(group, placement)| {
         let crowding = |node: &NodeId| zone_count(map, *node, &placement.replicas);
-        let replicas = placement.replicas.iter().copied();
-        let from = replicas.max_by_key(|node| (crowding(node), load.get(node), *node))?;
+        let from = placement.replicas.iter().copied().max_by_key(|node| (crowding(node), load.get(node), *node))?;
         let to = candidate(map, placement, Some(from), observed, load)?;
         // A difference of one would only swap the zones' counts (2 and 1 become 1 and 2), and the replica would move
         // back and forth.
@@ -182,8 +178,7 @@ fn rebalance(map: &Map, observed: &ObservedCluster, load: &BTreeMap<NodeId, usiz
         let emptier = by_load.iter().take_while(|(least, _)| least + 2 <= *most);
         let mut live = emptier.filter(|(_, to)| observed.alive.contains(to));
         live.find_map(|(_, to)| {
-            let mut groups = map.groups.iter();
-            let (group, placement) = groups.find(|(_, placed)| may_move(map, placed, *from, *to))?;
+            let (group, placement) = map.groups.iter().find(|(_, placed)| may_move(map, placed, *from, *to))?;
             Some(replace(*group, placement, *from, *to))
         })
     })
@@ -197,8 +192,7 @@ fn may_move(map: &Map, placement: &Placement, from: NodeId, to: NodeId) -> bool 
 }
 
 fn replace(group: GroupId, placement: &Placement, from: NodeId, to: NodeId) -> Step {
-    let replicas = placement.replicas.iter();
-    let replicas = replicas.map(|node| if *node == from { to } else { *node });
+    let replicas = placement.replicas.iter().map(|node| if *node == from { to } else { *node });
     place(group, placement, replicas.collect())
 }
 

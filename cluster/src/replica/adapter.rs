@@ -18,6 +18,7 @@ use crate::bugs::{Bug, planted};
 use crate::components::WallClock;
 use crate::machine::{Captured, Committed, Machine, MachineError};
 use crate::metrics::GroupMetrics;
+use crate::mutex::lock;
 use crate::snapshot::{SnapshotFile, SnapshotStore};
 use crate::types::{CommittedLeaderId, EntryPayload, LogId, Payload, SnapshotMeta, StoredMembership, Types};
 
@@ -83,12 +84,12 @@ impl Progress {
     }
 
     fn newest(&self) -> Option<(SnapshotMeta, SnapshotFile)> {
-        let newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let newest = lock(&self.newest);
         newest.clone()
     }
 
     fn set_newest(&self, meta: SnapshotMeta, file: SnapshotFile) {
-        let mut newest = self.newest.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut newest = lock(&self.newest);
         // A slow build must not replace a newer snapshot that was installed meanwhile.
         if newest.as_ref().and_then(|(it, _)| it.last_log_id) <= meta.last_log_id {
             *newest = Some((meta, file));

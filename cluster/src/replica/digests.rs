@@ -2,12 +2,13 @@
 //! the group is idle. Recent digests are retained, so that `node::cross_check` can compare them with a lagging peer's.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use futures::future::BoxFuture;
 use tokio::sync::mpsc;
 
 use crate::machine::{Machine, MachineError};
+use crate::mutex::lock;
 
 /// The number of digests to retain. At an interval of 256 entries, this covers a lag of 65,000 entries.
 pub(crate) const RETAINED: usize = 256;
@@ -92,6 +93,6 @@ impl Digests {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<u64, u64>> {
-        self.by_index.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.by_index)
     }
 }

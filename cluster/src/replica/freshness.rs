@@ -2,10 +2,12 @@
 //!
 //! Knowing a leader is not enough, because a follower that is cut off keeps naming its last one.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use onsale_map::NodeId;
 use tokio::time::Instant;
+
+use crate::mutex::lock;
 
 pub(crate) struct Freshness(Mutex<State>);
 
@@ -50,7 +52,7 @@ impl Freshness {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

@@ -2,7 +2,7 @@
 //! response, the loss of leadership and the deadline.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use onsale_map::Term;
 use tokio::time::Instant;
@@ -10,6 +10,7 @@ use tokio::time::Instant;
 use super::slots::Slot;
 use crate::bugs::{Bug, planted};
 use crate::group::{ProposalOutcome, ProposeReply};
+use crate::mutex::lock;
 
 #[derive(Default)]
 pub(crate) struct PendingProposals {
@@ -82,7 +83,7 @@ impl PendingProposals {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, Entries> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.entries)
     }
 }
 

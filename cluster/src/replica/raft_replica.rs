@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
 
 use async_trait::async_trait;
 use futures::stream::{BoxStream, StreamExt};
@@ -37,6 +37,7 @@ use crate::group::Group;
 use crate::log::Log;
 use crate::machine::Machine;
 use crate::metrics::ClusterMetrics;
+use crate::mutex::lock;
 use crate::network::Network;
 use crate::network::heartbeat_acks::HeartbeatAcks;
 use crate::network::peers::Peers;
@@ -466,10 +467,7 @@ impl<R: AsyncRuntime> Replica for RaftReplica<R> {
         if let Err(error) = self.raft.shutdown().await {
             tracing::warn!(group = self.group, %error, "a replica did not stop cleanly");
         }
-        let watch_task = {
-            let slot = self.watch_task.lock();
-            slot.unwrap_or_else(PoisonError::into_inner).take()
-        };
+        let watch_task = lock(&self.watch_task).take();
         // The watcher resolves the pending proposals, so wait for it.
         if let Some(task) = watch_task {
             task.await.ok();

@@ -34,6 +34,10 @@ pub(crate) struct LeaderReport {
 }
 
 impl LeaderReport {
+    pub(crate) fn lists(&self, node: NodeId) -> bool {
+        self.voters.contains(&node) || self.learners.contains(&node)
+    }
+
     /// Returns whether the group certainly does not depend on `node`, which must not be a member. In the root group,
     /// which every node holds, it may still be a learner.
     pub(crate) fn is_independent_of(&self, node: NodeId) -> bool {

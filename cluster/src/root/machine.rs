@@ -2,7 +2,7 @@
 //! outcomes to proposers on this node.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use arc_swap::ArcSwap;
 use async_trait::async_trait;
@@ -17,6 +17,7 @@ use tokio::sync::{oneshot, watch};
 
 use crate::changed_ids::ChangedIds;
 use crate::machine::{Committed, Encode, Machine, MachineError};
+use crate::mutex::lock;
 use crate::shared_level::SharedLevel;
 
 /// The result of applying a change: the new map, or a rejection.
@@ -67,11 +68,11 @@ impl SharedMap {
     }
 
     pub(crate) fn changed_sales(&self) -> std::sync::MutexGuard<'_, ChangedIds> {
-        self.changed_sales.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.changed_sales)
     }
 
     pub(crate) fn audit_log(&self) -> std::sync::MutexGuard<'_, RootAuditLog> {
-        self.audit_log.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.audit_log)
     }
 
     pub(crate) fn version(&self) -> watch::Receiver<u64> {
@@ -106,7 +107,7 @@ impl SharedMap {
     }
 
     fn previous(&self) -> std::sync::MutexGuard<'_, Option<Previous>> {
-        self.previous.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.previous)
     }
 
     /// `changes` lead from the published map to this one. A map from a snapshot has none.
@@ -129,7 +130,7 @@ impl SharedMap {
     }
 
     fn waiting(&self) -> std::sync::MutexGuard<'_, BTreeMap<(u64, u64), oneshot::Sender<ApplyResult>>> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.waiting)
     }
 }
 
@@ -228,8 +229,7 @@ impl Machine for RootMachine {
     /// Returns the inventory that the map would have after these entries, without publishing anything.
     async fn inventory(&self, entries: Vec<Bytes>) -> Inventory {
         let mut map = Map::clone(&self.published.map());
-        let entries = entries.into_iter().flat_map(MapEntry::decode);
-        for change in entries.flat_map(|entry| entry.changes) {
+        for change in entries.into_iter().flat_map(MapEntry::decode).flat_map(|entry| entry.changes) {
             // A change that is rejected here will also be rejected when it is delivered.
             let _outcome = change.change.map(|change| map.apply(&change));
         }

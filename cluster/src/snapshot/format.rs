@@ -201,8 +201,7 @@ impl Verifier {
     }
 
     pub(super) fn finish(self) -> Result<Head, DecodeError> {
-        let head = self.head.filter(|_| self.remaining == 0);
-        let head = head.ok_or(DecodeError::Short)?;
+        let head = self.head.filter(|_| self.remaining == 0).ok_or(DecodeError::Short)?;
         if head.hash != self.hash.digest() {
             return Err(DecodeError::State);
         }

@@ -273,8 +273,7 @@ impl SnapshotStore {
                 opened => opened?,
             };
             let text = read_all(file.as_ref()).await?;
-            let index = std::str::from_utf8(&text).ok();
-            let index = index.and_then(|text| text.parse().ok());
+            let index = std::str::from_utf8(&text).ok().and_then(|text| text.parse().ok());
             let damaged = || {
                 let text = format!("{name} does not hold a log index");
                 io::Error::new(io::ErrorKind::InvalidData, text)

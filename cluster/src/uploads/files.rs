@@ -5,14 +5,14 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::io;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_log::v1::PutUpload;
 use onsale_map::pictures::{is_id, is_intact};
-use onsale_map::{FileReader, Map, UploadFiles, Uploads};
+use onsale_map::{CollectMap as _, FileReader, Map, UploadFiles, Uploads};
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant};
 
@@ -20,6 +20,7 @@ use super::metrics::UploadMetrics;
 use super::{SUFFIX, file_name};
 use crate::components::Components;
 use crate::disk::Disk;
+use crate::mutex::lock;
 
 const QUEUE_LEN: usize = 16;
 /// The file that is being written.
@@ -135,7 +136,7 @@ impl Directory {
     }
 
     fn index(&self) -> MutexGuard<'_, Index> {
-        self.index.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.index)
     }
 
     async fn read(&self, upload: &PutUpload) -> Option<Bytes> {
@@ -168,8 +169,7 @@ impl Directory {
     async fn write(&self, upload: &PutUpload, content: &[u8], reserve_bytes: u64) -> io::Result<()> {
         let (key, disk) = (verify(upload, content)?, self.open()?);
         if disk.available_bytes().is_some_and(|free| free < reserve_bytes) {
-            let reason = "the disk is almost full";
-            return Err(io::Error::new(io::ErrorKind::StorageFull, reason));
+            return Err(io::Error::new(io::ErrorKind::StorageFull, "the disk is almost full"));
         }
         remove(&*disk, PARTIAL).await?;
         let file = disk.create(PARTIAL).await?;
@@ -191,7 +191,7 @@ impl Directory {
             let mut index = self.index();
             let old = std::mem::take(&mut index.unlisted);
             let since = |key: &u128| (*key, old.get(key).copied().unwrap_or(now));
-            index.unlisted = index.present.difference(&listed).map(since).collect();
+            index.unlisted = index.present.difference(&listed).map(since).collect_map();
             let due = index.unlisted.iter().filter(|(_, at)| now - **at > grace);
             due.map(|(key, _)| *key).collect()
         };

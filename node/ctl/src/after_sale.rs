@@ -7,12 +7,11 @@ use std::path::PathBuf;
 
 use clap::Subcommand;
 use onsale_api::requests::{CancelEvent, Goodwill, Postpone, TakeBack, TestMessage, Through, VoidTickets};
-use onsale_api::responses::Applied;
 
 use crate::client::{Client, parameter};
 use crate::reports::report;
 use crate::undelivered::{self, Messages};
-use crate::{Output, api, tables, unchanged};
+use crate::{Output, api, unchanged};
 
 #[derive(Subcommand, Debug)]
 pub enum AfterSaleCommand {
@@ -235,7 +234,6 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
     // `fate` says whether the event is postponed or cancelled, and `orders_to_go` counts the orders left to refund.
     let fields = "fate answer_until orders orders_to_go refunds_under_way unpaid_refunds unpaid_vouchers \
          unpaid_resale_profits returned_tickets exchanged resold";
-    let show = |applied: Applied, outcome: &str| Output::new(&applied, tables::applied(&applied, outcome));
     let response = match verb {
         Returns::Show { event, order: Some(order) } => {
             let response = client.json(&api::GetOrder { event_id: event, order_id: parameter("order_id", &order)? })?;
@@ -251,7 +249,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
                 order_id: parameter("order_id", &order)?,
                 body: TakeBack { places, reason },
             };
-            return show(client.send(&refund)?, "refund accepted");
+            return Output::applied(&client.send(&refund)?, "refund accepted");
         }
         Returns::Goodwill { event, order, amount, reason, repeat } => {
             let grant = api::GrantGoodwill {
@@ -259,7 +257,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
                 order_id: parameter("order_id", &order)?,
                 body: Goodwill { amount, reason, repeat },
             };
-            return show(client.send(&grant)?, "refund accepted");
+            return Output::applied(&client.send(&grant)?, "refund accepted");
         }
         Returns::Void { event, order, places, reason, single_date } => {
             let void = api::VoidOrder {
@@ -267,7 +265,7 @@ fn returns(client: &Client, verb: Returns) -> anyhow::Result<Output> {
                 order_id: parameter("order_id", &order)?,
                 body: VoidTickets { places, reason, single_date },
             };
-            return show(client.send(&void)?, "cancelled without a refund");
+            return Output::applied(&client.send(&void)?, "cancelled without a refund");
         }
         Returns::Show { event, order: None } => client.json(&api::GetReturns { event_id: event })?,
         Returns::Postpone { event, to, answer_until } => {

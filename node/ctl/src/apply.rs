@@ -9,7 +9,7 @@ mod steps;
 
 use std::io::{IsTerminal as _, Write as _};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_api::agents::RestrictSellers;
 use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeEvent, ChangeRules, Note, QueueOptions};
@@ -20,10 +20,9 @@ use serde::Serialize;
 
 use self::file::{DesiredEvent, EventFile};
 use self::steps::Step;
-use super::args::Apply;
-use super::{Output, events};
+use crate::args::Apply;
 use crate::client::Client;
-use crate::{api, errors};
+use crate::{Output, api, errors, events, terminal};
 
 const UP_TO_DATE: &str = "the file has no changes to apply";
 const NOT_CONFIRMED: &str = "repeat the command with --yes to apply these changes";
@@ -37,7 +36,7 @@ struct Report {
     applied: bool,
 }
 
-pub fn run(client: &Client, apply: Apply, as_json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, apply: Apply, as_json: bool) -> Result<Output> {
     let Apply { file, yes } = apply;
     if client.has_idempotency_key() {
         bail!(
@@ -60,7 +59,7 @@ pub fn run(client: &Client, apply: Apply, as_json: bool) -> anyhow::Result<Outpu
     Ok(output)
 }
 
-fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Result<Output> {
+fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> Result<Output> {
     let name = &desired.spec.name;
     let (current, same_name_events) = find(client, &desired.spec)?;
     let steps = match &current {
@@ -74,27 +73,23 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Resu
         let advice = errors::state_advice(client, event.entry.event_id, &event.phase);
         eprintln!("warning: {name:?} is not on sale, despite `open = true`. {advice}");
     }
-    let mut skipped = Vec::new();
-    if !same_name_events.is_empty() {
-        let advice = "To reschedule one of them, replace `another` with `event = ID`";
-        skipped.push(format!("{same_name_events}. {advice}"));
-    }
+    let note = (!same_name_events.is_empty())
+        .then(|| format!("{same_name_events}. To reschedule one of them, replace `another` with `event = ID`"));
+    let skipped = note.as_ref().map(|it| format!("\n  left unchanged: {it}")).unwrap_or_default();
     let mut report = Report {
         event_id: current.map(|event| event.entry.event_id),
         changes: steps.iter().map(Step::to_string).collect(),
-        stays: skipped,
+        stays: Vec::from_iter(note),
         applied: true,
     };
-    let skipped = (report.stays.iter()).map(|it| format!("\n  left unchanged: {it}"));
-    let skipped: String = skipped.collect();
     if steps.is_empty() {
         let output = Output::new(&report, format!("{name}: nothing to apply{skipped}"))?;
-        return Ok(output.unchanged_if(true, UP_TO_DATE));
+        return Ok(output.unchanged(UP_TO_DATE));
     }
     let plan = format!("{name}:\n  {}{skipped}", report.changes.join("\n  "));
     if !yes && !confirm(&plan)? {
         report.applied = false;
-        return Ok(Output::new(&report, plan)?.unchanged_if(true, NOT_CONFIRMED));
+        return Ok(Output::new(&report, plan)?.unchanged(NOT_CONFIRMED));
     }
     let mut warnings = Vec::new();
     for (index, step) in steps.into_iter().enumerate() {
@@ -104,23 +99,20 @@ fn apply_one(client: &Client, desired: &DesiredEvent, yes: bool) -> anyhow::Resu
             match report.event_id {
                 Some(event) if index > 0 => {
                     let before = before.join("; ");
-                    format!(
-                        "event {event} was only partly updated. Completed: {before}. Cannot \
-                         {change}"
-                    )
+                    format!("event {event} was only partly updated. Completed: {before}. Cannot {change}")
                 }
                 _ => format!("cannot {change}"),
             }
         });
         report.event_id = Some(result?);
     }
-    crate::terminal::warn(&warnings);
+    terminal::warn(&warnings);
     let event = report.event_id.unwrap_or_default();
     Output::new(&report, format!("{plan}\nDone.\nevent {event}"))
 }
 
 /// Asks for confirmation. Returns false without a terminal.
-fn confirm(plan: &str) -> anyhow::Result<bool> {
+fn confirm(plan: &str) -> Result<bool> {
     if !std::io::stdin().is_terminal() || !std::io::stderr().is_terminal() {
         return Ok(false);
     }
@@ -133,18 +125,14 @@ fn confirm(plan: &str) -> anyhow::Result<bool> {
 
 /// Finds the event that the file describes. If it must be created, returns `None` and a list of other events with that
 /// name. Fails instead of guessing between several matches, or whether a new name or time means a new event.
-fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummary>, String)> {
-    let get = |event: u64| {
-        let event = client.send(&api::get_event(event))?;
-        Ok((Some(event), String::new()))
-    };
+fn find(client: &Client, spec: &EventFile) -> Result<(Option<EventSummary>, String)> {
+    let get = |event: u64| Ok((Some(client.send(&api::get_event(event))?), String::new()));
     if let Some(event) = spec.event {
         return get(event);
     }
     let EventList { events, .. } = client.send(&api::list_events())?;
     let is_named = |event: &&EventEntry| event.name.trim() == spec.name.trim();
     let named: Vec<&EventEntry> = events.iter().filter(is_named).collect();
-    let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
     let matching =
         named.iter().filter(|event| spec.starts_at.is_none() || unix_ms(&event.starts_at) == unix_ms(&spec.starts_at));
     let matching: Vec<&EventEntry> = matching.copied().collect();
@@ -181,18 +169,17 @@ fn find(client: &Client, spec: &EventFile) -> anyhow::Result<(Option<EventSummar
              `event = ID` in the file. To add a performance, set `another = true`",
             list(&named)
         ),
-        _ => bail!(
-            "several events are named {name:?}: {}. Choose one with `event = ID` in the \
-             file",
-            list(&matching)
-        ),
+        _ => bail!("several events are named {name:?}: {}. Choose one with `event = ID` in the file", list(&matching)),
     }
+}
+
+fn unix_ms(text: &Option<String>) -> Option<i64> {
+    timestamp::parse(text.as_deref()?)
 }
 
 /// Returns whether a file with another name may describe this event, whose seats would then be on sale twice.
 fn may_be_renamed(spec: &EventFile, event: &EventEntry) -> bool {
     let is_same = onsale_units::text::same_in_order;
-    let unix_ms = |text: &Option<String>| timestamp::parse(text.as_deref()?);
     let has_same_start = unix_ms(&spec.starts_at) == unix_ms(&event.starts_at);
     if is_same(&event.name, &spec.name) {
         return has_same_start || spec.starts_at.is_none();
@@ -214,7 +201,7 @@ fn execute(
     event: Option<u64>,
     step: Step,
     warnings: &mut Vec<Message>,
-) -> anyhow::Result<u64> {
+) -> Result<u64> {
     let spec = &desired.spec;
     // Without an ID, this is the first step, which creates the event. Its opening is scheduled by a later step.
     let Some(event_id) = event else {
@@ -239,7 +226,7 @@ fn execute(
     match step {
         Step::Create { .. } => {}
         Step::UpdateDetails { change, .. } => {
-            crate::terminal::warn(&client.send(&api::ChangeEvent { event_id, body: *change })?.warnings)
+            terminal::warn(&client.send(&api::ChangeEvent { event_id, body: *change })?.warnings)
         }
         Step::Listing(body) => client.execute(&api::SetListing { event_id, body })?,
         Step::Sellers { invited_only } => client.execute(&api::RestrictSellers {
@@ -265,7 +252,7 @@ fn execute(
         Step::Note(note) => client.execute(&api::SetNote { event_id, body: Note { note } })?,
         Step::Season(name) => season::link(client, event_id, &name)?,
         Step::EnableQueue(queue) => {
-            crate::terminal::warn(queue.warning().as_slice());
+            terminal::warn(queue.warning().as_slice());
             client.execute(&api::EnableQueue { event_id, body: queue })?
         }
         Step::MoveQueue(times) => client.execute(&api::RescheduleQueue { event_id, body: times })?,

@@ -5,7 +5,7 @@ use std::io::{BufWriter, Write as _};
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use clap::Subcommand;
 use onsale_api::audit::line::Line;
 use onsale_api::audit::{Page, Query};
@@ -13,9 +13,8 @@ use onsale_api::ledger;
 use onsale_api::problem::Problem;
 use onsale_audit::export;
 
-use super::{Output, tables};
-use crate::api;
 use crate::client::Client;
+use crate::{Output, api, tables};
 
 const ATTEMPTS: u32 = 40;
 const PAUSE: Duration = Duration::from_millis(250);
@@ -36,12 +35,9 @@ pub enum Audit {
     },
 }
 
-pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Audit) -> Result<Output> {
     match verb {
-        Audit::Search(query) => {
-            let page = client.send(&api::SearchAudit { query })?;
-            Output::new(&page, table(&page))
-        }
+        Audit::Search(query) => Output::rendered(&client.send(&api::SearchAudit { query })?, table),
         Audit::Checkpoint { file } => {
             let signed = write_new(&file, |out| {
                 let signed = client.send(&api::CreateCheckpoint {})?;
@@ -61,8 +57,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
             let name = file.display();
             let verdict = verdict.with_context(|| format!("{name} was written, but failed verification"))?;
             let text = format!(
-                "exported {} records in {} logs. Verify them with `onsale verify-audit \
-                 {name} --checkpoint FILE`",
+                "exported {} records in {} logs. Verify them with `onsale verify-audit {name} --checkpoint FILE`",
                 verdict.records, verdict.trails
             );
             Output::new(&verdict, text)
@@ -71,7 +66,7 @@ pub fn run(client: &Client, verb: Audit) -> anyhow::Result<Output> {
 }
 
 /// Fetches a page of an export, with retries, so that a leader election does not abort a long export.
-fn page(client: &Client, path: &str) -> anyhow::Result<Vec<u8>> {
+fn page(client: &Client, path: &str) -> Result<Vec<u8>> {
     for _ in 1..ATTEMPTS {
         match client.get_bytes(path) {
             Err(error) if error.downcast_ref().is_some_and(Problem::is_transient) => {
@@ -84,7 +79,7 @@ fn page(client: &Client, path: &str) -> anyhow::Result<Vec<u8>> {
 }
 
 /// Writes a new file, and removes it on failure. An older checkpoint or export is evidence, so it is never replaced.
-fn write_new<T>(file: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> anyhow::Result<T>) -> anyhow::Result<T> {
+fn write_new<T>(file: &Path, fill: impl FnOnce(&mut BufWriter<File>) -> Result<T>) -> Result<T> {
     let handle = File::create_new(file);
     let handle = handle.with_context(|| format!("cannot create {}", file.display()))?;
     let mut out = BufWriter::new(handle);

@@ -8,10 +8,9 @@ use anyhow::Context as _;
 use clap::Subcommand;
 use onsale_api::backup::{BackupDestination, TestBackup};
 
-use super::Output;
-use crate::api;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Verb {

@@ -3,15 +3,16 @@
 use std::collections::{BTreeMap, HashSet};
 use std::path::PathBuf;
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
 use clap::{Args, Subcommand};
 use onsale_statements::statement::Reading;
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 use crate::client::{Client, parameter};
-use crate::reports::report;
-use crate::{Output, api, files, ledger};
+use crate::ledger::{TestEvents, event_ids};
+use crate::reports::{report, rows};
+use crate::{Output, api, files};
 
 const FILE_BYTES_MAX: usize = 64 << 20;
 
@@ -128,7 +129,7 @@ enum Action {
 }
 
 impl Statement {
-    fn options(&self, organiser: Option<String>) -> anyhow::Result<api::StatementOptions> {
+    fn options(&self, organiser: Option<String>) -> Result<api::StatementOptions> {
         Ok(api::StatementOptions {
             dry_run: self.dry_run,
             date_order: self.date_order.clone(),
@@ -141,7 +142,7 @@ impl Statement {
     }
 }
 
-pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> Result<Output> {
     match verb {
         BankTransfers::List { event, search } => {
             let columns = "reference order_id hold_id state amount received deadline";
@@ -153,10 +154,10 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             let file = files::read_bytes(&statement.file, FILE_BYTES_MAX)?;
             let upload = api::UploadBankStatement { query: statement.options(organiser)?, file: file.into() };
             let response = client.with_election_retries().json(&upload)?;
-            let unread = response["unread_events"].as_array().into_iter().flatten();
+            let unread = rows(&response["unread_events"]);
             let mut failures =
                 Vec::from_iter(unread.map(|it| format!("event {it} did not answer. Upload the file again")));
-            let missing = response["mapping"]["missing"].as_array().into_iter().flatten();
+            let missing = rows(&response["mapping"]["missing"]);
             failures.extend(missing.map(|it| format!("no column has the field {it}. Assign one with --map")));
             finish(response, "line booked_on amount outcome reference text detail", failures, as_json)
         }
@@ -164,7 +165,7 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
             let query = api::BookingQuery { organiser, all, page: page.unwrap_or_default() };
             let mut response = client.json(&api::ListBankBookings { query })?;
             for booking in response["bookings"].as_array_mut().into_iter().flatten() {
-                let orders = booking["orders"].as_array().into_iter().flatten();
+                let orders = rows(&booking["orders"]);
                 booking["references"] =
                     Vec::from_iter(orders.filter_map(|it| it["reference"].as_str())).join(" ").into();
             }
@@ -200,7 +201,7 @@ pub fn run(client: &Client, verb: BankTransfers, as_json: bool) -> anyhow::Resul
 }
 
 /// Returns the order ID of a transfer, and a decimal amount in the minor units of its currency.
-fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) -> anyhow::Result<(String, Option<i64>)> {
+fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) -> Result<(String, Option<i64>)> {
     let response = list(client, event, Some(reference))?;
     let transfer = &response["transfers"][0];
     let text = |field: &str| transfer[field].as_str().unwrap_or_default();
@@ -214,7 +215,7 @@ fn find(client: &Client, event: u64, reference: &str, amount: Option<String>) ->
     Ok((text("order_id").into(), amount))
 }
 
-fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Value> {
+fn list(client: &Client, event: u64, search: Option<&str>) -> Result<Value> {
     client.json(&api::ListBankTransfers {
         event_id: event,
         query: api::BankTransferSearch { search: search.map(str::to_owned) },
@@ -222,12 +223,12 @@ fn list(client: &Client, event: u64, search: Option<&str>) -> anyhow::Result<Val
 }
 
 /// Sends the whole statement to each event, and merges their results. A line is unmatched only if no event matched it.
-fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Output> {
+fn import(client: &Client, args: &Import, as_json: bool) -> Result<Output> {
     let file = files::read_bytes(&args.statement.file, FILE_BYTES_MAX)?;
     let mut upload = api::UploadEventStatement { event_id: 0, query: args.statement.options(None)?, file: file.into() };
     let mut summary = json!({});
     let (mut lines, mut unmatched, mut failures) = (Vec::new(), None::<Vec<Value>>, Vec::new());
-    for event in ledger::event_ids(client, &args.events, true)? {
+    for event in event_ids(client, &args.events, TestEvents::Included)? {
         upload.event_id = event;
         let mut response = match client.with_election_retries().json(&upload) {
             Ok(response) => response,
@@ -274,7 +275,7 @@ fn import(client: &Client, args: &Import, as_json: bool) -> anyhow::Result<Outpu
     finish(summary, columns, failures, as_json)
 }
 
-fn finish(summary: Value, columns: &str, mut failures: Vec<String>, as_json: bool) -> anyhow::Result<Output> {
+fn finish(summary: Value, columns: &str, mut failures: Vec<String>, as_json: bool) -> Result<Output> {
     let mut output = report(summary, "other_debits open", &[("lines", columns)]);
     for line in Reading::deserialize(&output.json).iter().flat_map(Reading::lines) {
         output.table += &format!("\n{line}");

@@ -97,8 +97,7 @@ pub(crate) fn local_start(entry: &EventEntry) -> Option<String> {
 
 /// Returns the sort key for an event's start. Events without a start come last.
 pub fn start_ms(entry: &EventEntry) -> i64 {
-    let start = entry.starts_at.as_deref();
-    start.and_then(timestamp::parse).unwrap_or(i64::MAX)
+    entry.starts_at.as_deref().and_then(timestamp::parse).unwrap_or(i64::MAX)
 }
 
 /// Turns `2027-06-01T19:30:00+02:00` into `2027-06-01 19:30 +02:00`.

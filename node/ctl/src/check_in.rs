@@ -9,10 +9,10 @@ mod state;
 use std::collections::BTreeMap;
 use std::io::{IsTerminal as _, Write as _};
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use clap::builder::PossibleValue;
 use onsale_api::operation::ClientOperation;
 use onsale_api::problem::Problem;
@@ -21,10 +21,11 @@ use onsale_auth::secret::random;
 use onsale_auth::trust::Trust;
 use onsale_core::rejection::Rejection;
 use onsale_tickets::Verdict;
+use onsale_units::lock;
 use onsale_units::url::percent_encode;
 use serde_json::json;
 
-use self::state::State;
+use self::state::{Decision, State};
 use crate::client::Client;
 use crate::{api, event_names, files};
 
@@ -87,7 +88,7 @@ struct Gate {
     renewed: Mutex<Option<Instant>>,
 }
 
-pub fn run(args: Args) -> anyhow::Result<()> {
+pub fn run(args: Args) -> Result<()> {
     // Build a dummy request to validate the options before anything else.
     args.request("")?;
     let trust = Trust {
@@ -95,8 +96,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
         // No client certificate.
         shows: None,
     };
-    let urls = args.url.iter();
-    let nodes = urls.map(|url| Client::new(url.trim(), &args.key, trust, None));
+    let nodes = args.url.iter().map(|url| Client::new(url.trim(), &args.key, trust, None));
     let nodes: Vec<Client> = nodes.collect::<Result<_, _>>()?;
     let event = args.event_id(&nodes)?;
     let encoded_name = percent_encode(&args.name);
@@ -118,10 +118,8 @@ pub fn run(args: Args) -> anyhow::Result<()> {
             eprintln!("offline, using the offline bundle: {error:#}")
         }
         Err(error) => {
-            return Err(error).context(
-                "cannot download the offline bundle. A gate must reach the cluster when it first \
-             starts",
-            );
+            return Err(error)
+                .context("cannot download the offline bundle. A gate must reach the cluster when it first starts");
         }
     }
     let background = Arc::clone(&gate);
@@ -143,7 +141,7 @@ pub fn run(args: Args) -> anyhow::Result<()> {
                 Some((request, number)) => Redeem { document: Some(number.into()), ..request },
                 None => args.request(text)?,
             };
-            let (mut verdict, is_offline) = gate.scan(&request)?;
+            let Decision { mut verdict, is_offline } = gate.scan(&request)?;
             let needs_document =
                 [onsale_tickets::DOCUMENT_NEEDED, onsale_tickets::DOCUMENT_DIFFERS].contains(&&*verdict.reason);
             if needs_document && args.by != "code" {
@@ -176,7 +174,7 @@ fn refusal_for_key(error: &anyhow::Error) -> Option<Verdict> {
 
 impl Args {
     /// Returns the event's ID. The ID of a name is saved, so that the same command also starts the gate offline.
-    fn event_id(&self, nodes: &[Client]) -> anyhow::Result<u64> {
+    fn event_id(&self, nodes: &[Client]) -> Result<u64> {
         if let Some(id) = event_names::id(&self.event)? {
             return Ok(id);
         }
@@ -210,7 +208,7 @@ impl Args {
         (fits && !number.contains(onsale_units::text::is_forbidden)).then_some(number)
     }
 
-    fn request(&self, text: &str) -> anyhow::Result<Redeem> {
+    fn request(&self, text: &str) -> Result<Redeem> {
         let by = |kind: &str| (self.by == kind).then(|| text.to_owned());
         let request = Redeem {
             gate: self.name.clone(),
@@ -260,38 +258,37 @@ impl Args {
 
 impl Gate {
     fn state(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 
-    /// Returns the verdict, and whether it was decided offline.
-    fn scan(&self, request: &Redeem) -> anyhow::Result<(Verdict, bool)> {
+    fn scan(&self, request: &Redeem) -> Result<Decision> {
         let mut state = self.state();
-        // `state.node` is the index of the node in use, or `None` while the gate is offline.
         if let Some(node) = state.node {
             let typed = [("typed", request.number.is_some().then_some(true))];
             let redeem =
                 api::RedeemTicket { event_id: self.event_id, body: request.clone() }.write()?.with_query(&typed)?;
             match self.nodes[node].with_timeout(TIMEOUT).send_request(&redeem) {
                 Ok(verdict) => {
-                    state.record(request, &verdict, false)?;
-                    return Ok((verdict, false));
+                    let decision = Decision { verdict, is_offline: false };
+                    state.record(request, &decision)?;
+                    return Ok(decision);
                 }
                 Err(error) => match refusal_for_key(&error) {
-                    Some(refusal) => return Ok((refusal, false)),
+                    Some(verdict) => return Ok(Decision { verdict, is_offline: false }),
                     None => eprintln!("offline, using the offline bundle: {error:#}"),
                 },
             }
             state.node = None;
         }
-        let verdict = state.decide(request)?;
-        state.record(request, &verdict, true)?;
-        Ok((verdict, true))
+        let decision = Decision { verdict: state.decide(request)?, is_offline: true };
+        state.record(request, &decision)?;
+        Ok(decision)
     }
 
     /// Uploads scans and renews the bundle at the first node that responds, if the gate is offline or the bundle is
     /// old.
-    fn sync(&self) -> anyhow::Result<()> {
-        let mut renewed = self.renewed.lock().unwrap_or_else(PoisonError::into_inner);
+    fn sync(&self) -> Result<()> {
+        let mut renewed = lock(&self.renewed);
         if self.state().node.is_some() && renewed.is_some_and(|at| at.elapsed() < RENEW_INTERVAL) {
             return Ok(());
         }
@@ -306,7 +303,7 @@ impl Gate {
         outcome
     }
 
-    fn sync_with(&self, node: usize) -> anyhow::Result<()> {
+    fn sync_with(&self, node: usize) -> Result<()> {
         self.upload(node)?;
         let bundle = self.nodes[node].send_as(&api::GetOfflineBundle { event_id: self.event_id })?;
         let dir = self.state().dir.clone();
@@ -316,7 +313,7 @@ impl Gate {
     }
 
     /// Uploads until nothing is left, and then goes online. An empty upload proves that the node serves this gate.
-    fn upload(&self, node: usize) -> anyhow::Result<()> {
+    fn upload(&self, node: usize) -> Result<()> {
         loop {
             let upload = Upload { scans: self.state().unsent(), clock_ms: Some(files::now_ms()) };
             let limit = TIMEOUT * 2 + Duration::from_millis(10) * upload.scans.len() as u32;

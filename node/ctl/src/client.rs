@@ -3,7 +3,7 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{anyhow, bail};
+use anyhow::{Result, anyhow, bail};
 use onsale_api::operation::{ClientOperation, Outgoing, PathParameter};
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::trust::Trust;
@@ -34,7 +34,7 @@ pub struct Client {
 }
 
 impl Client {
-    pub fn new(url: &str, key: &str, trust: Trust<'_>, idempotency_key: Option<&str>) -> anyhow::Result<Client> {
+    pub fn new(url: &str, key: &str, trust: Trust<'_>, idempotency_key: Option<&str>) -> Result<Client> {
         let url = url.trim_end_matches('/');
         let is_https = url.starts_with("https://");
         if !is_https && !url.starts_with("http://") {
@@ -77,7 +77,7 @@ impl Client {
     }
 
     /// Returns the node's metrics. The key is sent only if the node asks for it.
-    pub fn metrics(&self) -> anyhow::Result<String> {
+    pub fn metrics(&self) -> Result<String> {
         let request = Request::get(format!("{}/metrics", self.url)).body(())?;
         let mut response = self.run(request).map_err(|error| self.transport_error(&error))?;
         if response.status() == 401 {
@@ -105,17 +105,17 @@ impl Client {
     }
 
     /// Sends an operation, and returns its response.
-    pub fn send<O: ClientOperation<Response: DeserializeOwned>>(&self, operation: &O) -> anyhow::Result<O::Response> {
+    pub fn send<O: ClientOperation<Response: DeserializeOwned>>(&self, operation: &O) -> Result<O::Response> {
         self.send_as(operation)
     }
 
     /// Like `send`, but returns the JSON as the node sent it, including fields that this release does not know.
-    pub fn json(&self, operation: &impl ClientOperation) -> anyhow::Result<Value> {
+    pub fn json(&self, operation: &impl ClientOperation) -> Result<Value> {
         self.send_as(operation)
     }
 
     /// Like `send`, for a caller that has its own type for the response.
-    pub(crate) fn send_as<T: DeserializeOwned>(&self, operation: &impl ClientOperation) -> anyhow::Result<T> {
+    pub(crate) fn send_as<T: DeserializeOwned>(&self, operation: &impl ClientOperation) -> Result<T> {
         self.send_request(&operation.write()?)
     }
 
@@ -124,7 +124,7 @@ impl Client {
         &self,
         reason: &str,
         operation: &O,
-    ) -> anyhow::Result<Option<O::Response>> {
+    ) -> Result<Option<O::Response>> {
         match self.send(operation) {
             Err(error) if error.downcast_ref::<Problem>().is_some_and(|it| it.reason == reason) => Ok(None),
             result => result.map(Some),
@@ -132,31 +132,31 @@ impl Client {
     }
 
     /// Sends an operation, and discards the response body.
-    pub fn execute(&self, operation: &impl ClientOperation) -> anyhow::Result<()> {
+    pub fn execute(&self, operation: &impl ClientOperation) -> Result<()> {
         self.bytes(operation).map(drop)
     }
 
-    pub(crate) fn bytes(&self, operation: &impl ClientOperation) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn bytes(&self, operation: &impl ClientOperation) -> Result<Vec<u8>> {
         let request = operation.write()?;
         self.read_body(self.exchange(request.method, &request.path_and_query, &request.body)?)
     }
 
-    pub(crate) fn send_request<T: DeserializeOwned>(&self, request: &Outgoing) -> anyhow::Result<T> {
+    pub(crate) fn send_request<T: DeserializeOwned>(&self, request: &Outgoing) -> Result<T> {
         self.read_json(self.exchange(request.method, &request.path_and_query, &request.body)?)
     }
 
-    pub(crate) fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn get_bytes(&self, path: &str) -> Result<Vec<u8>> {
         self.read_body(self.exchange("GET", path, &[])?)
     }
 
     /// Sends a request whose method and path are data, and discards the response body.
-    pub fn call(&self, method: &str, path: &str, body: &impl Serialize) -> anyhow::Result<()> {
+    pub fn call(&self, method: &str, path: &str, body: &impl Serialize) -> Result<()> {
         self.read_body(self.exchange(method, path, &serde_json::to_vec(body)?)?).map(drop)
     }
 
     /// Sends a request. With `waits_for_leader`, it retries "no leader" and "unknown outcome" errors for up to
     /// `ELECTION_TIMEOUT`.
-    fn exchange(&self, method: &str, path: &str, body: &[u8]) -> anyhow::Result<Response<Body>> {
+    fn exchange(&self, method: &str, path: &str, body: &[u8]) -> Result<Response<Body>> {
         let deadline = Instant::now() + ELECTION_TIMEOUT;
         let mut key = self.idempotency_key.clone();
         loop {
@@ -187,7 +187,7 @@ impl Client {
         path: &str,
         body: &[u8],
         idempotency_key: Option<&str>,
-    ) -> anyhow::Result<Response<Body>> {
+    ) -> Result<Response<Body>> {
         if self.key.is_empty() && !self.has_certificate {
             bail!("an API key is required. Pass --key or set ONSALE_KEY");
         }
@@ -209,13 +209,13 @@ impl Client {
         result.map_err(|error| self.transport_error(&error))
     }
 
-    fn read_json<T: DeserializeOwned>(&self, response: Response<Body>) -> anyhow::Result<T> {
+    fn read_json<T: DeserializeOwned>(&self, response: Response<Body>) -> Result<T> {
         let text = self.read_body(response)?;
         serde_json::from_slice(&text).map_err(|error| anyhow!("{} returned an unexpected response: {error}", self.url))
     }
 
     /// Returns the body of a successful response, and turns any other into an error.
-    fn read_body(&self, mut response: Response<Body>) -> anyhow::Result<Vec<u8>> {
+    fn read_body(&self, mut response: Response<Body>) -> Result<Vec<u8>> {
         let status = response.status();
         let text = response
             .body_mut()
@@ -238,7 +238,7 @@ impl Client {
 }
 
 /// Parses a user's text for the path parameter `name`. The error is the one that a node would return.
-pub(crate) fn parameter<T: PathParameter>(name: &str, text: &str) -> anyhow::Result<T> {
+pub(crate) fn parameter<T: PathParameter>(name: &str, text: &str) -> Result<T> {
     T::parse(name, text).map_err(|problem| errors::for_terminal(problem).into())
 }
 
@@ -246,18 +246,15 @@ pub(crate) fn parameter<T: PathParameter>(name: &str, text: &str) -> anyhow::Res
 fn hint(error: &str) -> &'static str {
     let mentions = |words: &[&str]| words.iter().any(|word| error.contains(word));
     if mentions(&["UnknownIssuer", "BadSignature"]) {
-        ". Its certificate is signed by an unknown CA. Pass the CA certificate with \
-         --ca-cert, such as certs/nodes.pem"
+        ". Its certificate is signed by an unknown CA. Pass the CA certificate with --ca-cert, such as certs/nodes.pem"
     } else if mentions(&["InvalidContentType"]) {
         ". The node does not use TLS. Use --url http://…"
     } else if mentions(&["invalid HTTP version"]) {
         ". This is not a node's HTTP address, and may be its gRPC address. The default HTTP port is 7200"
     } else if mentions(&["CertificateExpired"]) {
-        ". Your certificate has expired or is not yet valid. Create a new one with `onsale \
-         certs caller KEY_ID`"
+        ". Your certificate has expired or is not yet valid. Create a new one with `onsale certs caller KEY_ID`"
     } else if mentions(&["UnknownCA", "DecryptError"]) {
-        ". Your certificate belongs to another cluster. Create one for this cluster with \
-         `onsale certs caller KEY_ID`"
+        ". Your certificate belongs to another cluster. Create one for this cluster with `onsale certs caller KEY_ID`"
     } else if mentions(&["not valid for name"]) {
         ". Add the name with `onsale certs node ID --host NAME`"
     } else if mentions(&["certificate expired"]) {

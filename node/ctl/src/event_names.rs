@@ -4,11 +4,12 @@
 //! name as its ID. So every `EVENT` argument takes names, and commands only ever see IDs.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use clap::Command;
 use onsale_api::responses::EventEntry;
+use onsale_units::lock;
 use onsale_units::text::{Search, same_in_order};
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -37,7 +38,7 @@ impl EventNames {
     }
 
     /// Finds the IDs. Calls the cluster only if there are names.
-    pub(crate) fn look_up(&self, client: impl FnOnce() -> anyhow::Result<Client>) -> anyhow::Result<()> {
+    pub(crate) fn look_up(&self, client: impl FnOnce() -> Result<Client>) -> Result<()> {
         let mut ids = self.ids();
         let Some(first) = ids.keys().find(|text| matches!(id(text), Ok(None))) else {
             return Ok(());
@@ -62,12 +63,12 @@ impl EventNames {
     }
 
     fn ids(&self) -> MutexGuard<'_, BTreeMap<String, u64>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
 /// Reads an ID, or returns `None` for a name. Digits are never a name, so a new event cannot redirect a script.
-pub fn id(text: &str) -> anyhow::Result<Option<u64>> {
+pub fn id(text: &str) -> Result<Option<u64>> {
     let id: Option<u64> = text.trim().parse().ok();
     let is_name = text.trim().bytes().any(|byte| !byte.is_ascii_digit());
     ensure!(id.is_some() || is_name, "{text:?} is not a valid event ID or name");
@@ -83,14 +84,14 @@ pub fn folded(name: &str) -> String {
 }
 
 /// Lists the events that the caller may see, in order to find `name`.
-pub fn list(client: &Client, name: &str) -> anyhow::Result<Vec<EventEntry>> {
+pub fn list(client: &Client, name: &str) -> Result<Vec<EventEntry>> {
     let list = client.send(&api::list_events());
     let list = list.with_context(|| format!("cannot look up the event {name:?}"))?;
     Ok(list.events)
 }
 
 /// Returns the ID for an ID or a whole name. Part of a name is only suggested, because some commands cannot be undone.
-pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
+pub fn find(events: &[EventEntry], text: &str) -> Result<u64> {
     if let Some(id) = id(text)? {
         return Ok(id);
     }
@@ -109,7 +110,7 @@ pub fn find(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
 }
 
 /// Like `find`, but if all matches are performances of one series, returns its original event, or else its earliest.
-pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> anyhow::Result<u64> {
+pub(crate) fn find_in_series(events: &[EventEntry], text: &str) -> Result<u64> {
     let mut matching = named(events, text);
     matching.sort_by_key(|event| (event.series_id != Some(event.event_id), start_ms(event)));
     let is_one_series = matching.iter().all(|event| {

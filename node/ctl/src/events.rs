@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_api::operation::ClientOperation;
 use onsale_api::performance::Details;
 use onsale_api::requests::{ChangeRules, DecidePrices, MoveEvent, Note, ProposePrices, Rules, SeatList};
@@ -11,19 +11,15 @@ use onsale_api::section_status::NewSectionStatus;
 use serde::Serialize;
 use serde_json::value::RawValue;
 
-use super::args::{Create, Events, RuleChanges, Seats, SetRules};
-use super::{Output, apply, plans, tables};
+use crate::args::{Create, Events, RuleChanges, Seats, SetRules};
 use crate::catalogue::Catalogue;
 use crate::client::Client;
 use crate::section_status::set as set_status;
-use crate::{api, errors, problems};
+use crate::{Output, api, apply, errors, plans, problems, tables};
 
-pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Events, as_json: bool) -> Result<Output> {
     match verb {
-        Events::List { problems: true } => {
-            let list = problems::list(client)?;
-            Output::new(&list, tables::problems(&list))
-        }
+        Events::List { problems: true } => Output::rendered(&problems::list(client)?, tables::problems),
         Events::List { problems: false } => {
             let list = client.send(&api::list_events())?;
             let catalogue = Catalogue::read_if(client, !as_json);
@@ -82,38 +78,31 @@ pub fn run(client: &Client, verb: Events, as_json: bool) -> anyhow::Result<Outpu
             let stayed = moved.from_group == moved.to_group;
             Ok(Output::new(&moved, moved_text(&moved))?.unchanged_if(stayed, "no move was needed"))
         }
-        Events::Seats { event } => {
-            let layout = client.send(&api::GetLayout { event_id: event, query: Default::default() })?;
-            Output::new(&layout, tables::layout(&layout))
-        }
-        Events::Block { event, seats, purpose } => block_or_unblock(client, event, "block", seat_list(seats, purpose)),
-        Events::Unblock { event, seats, purpose } => {
-            block_or_unblock(client, event, "unblock", seat_list(seats, purpose))
-        }
+        Events::Seats { event } => Output::rendered(
+            &client.send(&api::GetLayout { event_id: event, query: Default::default() })?,
+            tables::layout,
+        ),
+        Events::Block { event, seats, purpose } => block(client, event, seat_list(seats, purpose)),
+        Events::Unblock { event, seats, purpose } => unblock(client, event, seat_list(seats, purpose)),
         Events::Blocked { event } => {
-            let blocked = client.send(&api::ListBlockedSeats { event_id: event })?;
-            Output::new(&blocked, tables::blocked(&blocked))
+            Output::rendered(&client.send(&api::ListBlockedSeats { event_id: event })?, tables::blocked)
         }
         Events::Note { event, note } => {
-            let applied = client.send(&api::SetNote { event_id: event, body: Note { note } })?;
-            Output::new(&applied, tables::applied(&applied, "note saved"))
+            Output::applied(&client.send(&api::SetNote { event_id: event, body: Note { note } })?, "note saved")
         }
         Events::Forecast { event } => {
-            let forecast = client.send(&api::GetForecast { event_id: event })?;
-            Output::new(&forecast, tables::forecast(&forecast))
+            Output::rendered(&client.send(&api::GetForecast { event_id: event })?, tables::forecast)
         }
         Events::Recommendations { event } => {
-            let list = client.send(&api::ListRecommendations { event_id: event })?;
-            Output::new(&list, tables::recommendations(&list))
+            Output::rendered(&client.send(&api::ListRecommendations { event_id: event })?, tables::recommendations)
         }
-        Events::ProposePrices { event, categories } => {
-            let proposal = client.send(&api::ProposePrices { event_id: event, body: ProposePrices { categories } })?;
-            Output::new(&proposal, tables::price_proposal(&proposal))
-        }
+        Events::ProposePrices { event, categories } => Output::rendered(
+            &client.send(&api::ProposePrices { event_id: event, body: ProposePrices { categories } })?,
+            tables::price_proposal,
+        ),
         Events::DecidePrices { event, proposal, approve, refuse: _ } => {
             let body = DecidePrices { proposal_id: proposal, approve };
-            let decision = client.send(&api::DecidePrices { event_id: event, body })?;
-            Output::new(&decision, tables::price_decision(&decision))
+            Output::rendered(&client.send(&api::DecidePrices { event_id: event, body })?, tables::price_decision)
         }
         Events::Rules(SetRules { event, rules }) => set_rules(client, event, rules),
     }
@@ -125,64 +114,45 @@ fn moved_text(moved: &Moved) -> String {
     match pause_ms {
         _ if from_group == to_group => format!("event {event_id} is already in group {to_group}"),
         Some(pause_ms) => {
-            format!(
-                "{done}. Sales paused for {pause_ms} ms to copy {paused_bytes} of \
-                 {copied_bytes} bytes"
-            )
+            format!("{done}. Sales paused for {pause_ms} ms to copy {paused_bytes} of {copied_bytes} bytes")
         }
         None => format!("{done}. Sales resume as soon as that group has a leader"),
     }
 }
 
-/// The request body for creating an event. The plan's JSON is embedded unchanged.
-#[derive(Serialize)]
-struct Body<'a> {
-    name: &'a str,
-    venue: &'a str,
-    organiser: &'a str,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    starts_at: Option<&'a str>,
-    #[serde(flatten)]
-    details: &'a Details,
-    test_mode: bool,
-    dedupe: bool,
-    #[serde(skip_serializing_if = "Option::is_none")]
-    stage: Option<&'a str>,
-    rules: Rules,
-    plan: &'a RawValue,
-}
-
 /// An event to be created.
+#[derive(Serialize)]
 pub(crate) struct NewEvent<'a> {
     pub name: &'a str,
     pub venue: &'a str,
     pub organiser: &'a str,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub starts_at: Option<&'a str>,
+    #[serde(flatten)]
     pub details: Details,
     pub test_mode: bool,
     pub dedupe: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
     pub stage: Option<&'a str>,
     pub rules: Rules,
+    #[serde(skip)]
     pub plan: &'a Path,
 }
 
+/// The request body for creating an event. The plan's JSON is embedded unchanged.
+#[derive(Serialize)]
+struct Body<'a> {
+    #[serde(flatten)]
+    event: &'a NewEvent<'a>,
+    plan: &'a RawValue,
+}
+
 /// Creates an event from a plan's file.
-pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> anyhow::Result<EventSummary> {
+pub(crate) fn create(client: &Client, new: &NewEvent<'_>) -> Result<EventSummary> {
     let file = new.plan.display();
     let text = plans::read(new.plan)?;
     let plan: &RawValue = serde_json::from_slice(&text).with_context(|| format!("{file} is not valid JSON"))?;
-    let body = serde_json::to_vec(&Body {
-        name: new.name,
-        venue: new.venue,
-        organiser: new.organiser,
-        starts_at: new.starts_at,
-        details: &new.details,
-        test_mode: new.test_mode,
-        dedupe: new.dedupe,
-        stage: new.stage,
-        rules: new.rules.clone(),
-        plan,
-    })?;
+    let body = serde_json::to_vec(&Body { event: new, plan })?;
     let created = client.send(&api::CreateEvent { query: Default::default(), file: body.into() })?;
     for warning in &created.plan_warnings {
         eprintln!("warning: {file}: {warning}");
@@ -201,7 +171,7 @@ pub(crate) fn warn_of_closed_channels(rules: &Rules) {
     }
 }
 
-fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
+fn run_create(client: &Client, new: Create) -> Result<Output> {
     let event = NewEvent {
         name: &new.name,
         venue: &new.venue,
@@ -214,8 +184,7 @@ fn run_create(client: &Client, new: Create) -> anyhow::Result<Output> {
         rules: merge_rules(&Rules::default(), new.rules),
         plan: &new.plan,
     };
-    let summary = create(client, &event)?;
-    Output::new(&summary, tables::event(&summary))
+    Output::rendered(&create(client, &event)?, tables::event)
 }
 
 pub(super) fn merge_rules(rules: &Rules, changes: RuleChanges) -> Rules {
@@ -239,7 +208,7 @@ fn change_phase(
     verb: &str,
     change: &impl ClientOperation<Response = Applied>,
     outcome: &str,
-) -> anyhow::Result<Output> {
+) -> Result<Output> {
     let applied = client.send(change).map_err(|error| errors::wrong_state(client, event, verb, error))?;
     // A summary with an older revision predates this change, and says nothing about its effect.
     let is_off_sale = || {
@@ -265,33 +234,32 @@ fn seat_list(seats: Vec<Seats>, purpose: Option<String>) -> SeatList {
     list
 }
 
-fn block_or_unblock(client: &Client, event: u64, verb: &str, list: SeatList) -> anyhow::Result<Output> {
-    let blocked = || client.json(&api::ListBlockedSeats { event_id: event }).ok();
-    let purpose = list.purpose.clone();
+fn block(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
+    let blocked = || client.json(&api::ListBlockedSeats { event_id }).ok();
+    let purpose = body.purpose.clone();
     let before = purpose.as_ref().and_then(|_| blocked());
-    let applied = if verb == "block" {
-        client.send(&api::BlockSeats { event_id: event, body: list })?
-    } else {
-        client.send(&api::UnblockSeats { event_id: event, body: list })?
-    };
-    let mut output = Output::new(&applied, tables::applied(&applied, &format!("{verb}ed")))?;
-    // Even if no seat changed state, a block may have changed the reason of seats that were already blocked.
-    match (&purpose, applied.seats) {
-        (Some(purpose), 0) if verb == "unblock" => {
-            output = output.unchanged_if(true, &format!("no seat is blocked for {purpose:?}"));
-        }
-        (Some(purpose), 0) => {
-            output.table = format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
-            let is_same = before.is_some() && before == blocked();
-            let reason = format!("the seats are already blocked for {purpose:?}");
-            output = output.unchanged_if(is_same, &reason);
-        }
-        _ => {}
+    let applied = client.send(&api::BlockSeats { event_id, body })?;
+    let mut output = Output::applied(&applied, "blocked")?;
+    // Even if no seat changed state, the reason of seats that were already blocked may have changed.
+    if let (Some(purpose), 0) = (purpose, applied.seats) {
+        output.table = format!("The seats were already blocked. Their reason was changed to {purpose:?}.");
+        let is_same = before.is_some() && before == blocked();
+        output = output.unchanged_if(is_same, &format!("the seats are already blocked for {purpose:?}"));
     }
     Ok(output)
 }
 
-fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Result<Output> {
+fn unblock(client: &Client, event_id: u64, body: SeatList) -> Result<Output> {
+    let purpose = body.purpose.clone();
+    let applied = client.send(&api::UnblockSeats { event_id, body })?;
+    let output = Output::applied(&applied, "unblocked")?;
+    Ok(match (purpose, applied.seats) {
+        (Some(purpose), 0) => output.unchanged(&format!("no seat is blocked for {purpose:?}")),
+        _ => output,
+    })
+}
+
+fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> Result<Output> {
     if changes == RuleChanges::default() {
         bail!("nothing was changed: specify at least one rule (see --help)");
     }
@@ -300,5 +268,5 @@ fn set_rules(client: &Client, event: u64, changes: RuleChanges) -> anyhow::Resul
     let change = ChangeRules::between(&summary.rules, &rules);
     let applied = client.send(&api::SetRules { event_id: event, body: change })?;
     warn_of_closed_channels(&rules);
-    Output::new(&applied, tables::applied(&applied, "rules changed"))
+    Output::applied(&applied, "rules changed")
 }

@@ -119,11 +119,8 @@ fn render(list: &ReleaseList) -> anyhow::Result<Output> {
     Output::new(list, table.trim_fmt() + &rollbacks)
 }
 
-fn join_or_all<T: ToString>(ids: &[T]) -> String {
-    if ids.is_empty() {
-        return "all".into();
-    }
-    Vec::from_iter(ids.iter().map(T::to_string)).join(", ")
+fn join_or_all(ids: &[impl std::fmt::Display]) -> String {
+    if ids.is_empty() { "all".into() } else { tables::joined(ids, ", ") }
 }
 
 fn call_counts(counts: Option<CohortCounts>) -> String {

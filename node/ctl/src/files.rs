@@ -7,7 +7,7 @@ use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::time::UNIX_EPOCH;
 
-use anyhow::{Context as _, anyhow};
+use anyhow::{Context as _, Result, anyhow};
 use onsale_api::price_list;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -26,24 +26,24 @@ fn with_suffix(file: &Path, suffix: &str) -> PathBuf {
 }
 
 /// Locks a file against other processes until the result is dropped.
-pub fn lock(file: &Path) -> anyhow::Result<File> {
+pub fn lock(file: &Path) -> Result<File> {
     let lock = File::create(with_suffix(file, ".lock")).with_context(|| file.display().to_string())?;
     lock.try_lock().with_context(|| format!("another onsale process is using {}", file.display()))?;
     Ok(lock)
 }
 
-pub(crate) fn read_bytes(file: &Path, bytes_max: usize) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read_bytes(file: &Path, bytes_max: usize) -> Result<Vec<u8>> {
     onsale_units::file::read(file, bytes_max).with_context(|| format!("cannot read {}", file.display()))
 }
 
-pub(crate) fn read_text(file: &Path, bytes_max: usize) -> anyhow::Result<String> {
+pub(crate) fn read_text(file: &Path, bytes_max: usize) -> Result<String> {
     let bytes = read_bytes(file, bytes_max)?;
     let text = onsale_units::file::decode(&bytes).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     Ok(text.into_owned())
 }
 
 /// Reads a policy. Only the cluster can check it fully, because it names partners and destinations.
-pub(crate) fn read_policy(file: &Path) -> anyhow::Result<String> {
+pub(crate) fn read_policy(file: &Path) -> Result<String> {
     // UTF-16 takes up to twice the bytes.
     let text = price_list::policy_text(&read_bytes(file, 2 * onsale_prices::policy::BYTES_MAX)?);
     let text = text.map_err(|problem| anyhow!("{}: {}", file.display(), problem.detail))?;
@@ -54,7 +54,7 @@ pub(crate) fn read_policy(file: &Path) -> anyhow::Result<String> {
 }
 
 /// Reads a JSON file that Onsale wrote.
-pub fn read_json<T: DeserializeOwned>(file: &Path) -> anyhow::Result<T> {
+pub fn read_json<T: DeserializeOwned>(file: &Path) -> Result<T> {
     serde_json::from_str(&read_text(file, SAVED_BYTES_MAX)?).with_context(|| file.display().to_string())
 }
 
@@ -72,12 +72,12 @@ pub fn read_line(input: &mut impl BufRead) -> io::Result<Option<String>> {
     Ok((length > 0).then(|| text.into_owned()))
 }
 
-pub(crate) fn write_json(file: &Path, value: &impl Serialize) -> anyhow::Result<()> {
+pub(crate) fn write_json(file: &Path, value: &impl Serialize) -> Result<()> {
     write_bytes(file, &serde_json::to_vec(value)?)
 }
 
 /// Replaces a file atomically and durably. Only its owner may read it.
-pub(crate) fn write_bytes(file: &Path, bytes: &[u8]) -> anyhow::Result<()> {
+pub(crate) fn write_bytes(file: &Path, bytes: &[u8]) -> Result<()> {
     let write = || {
         let new = with_suffix(file, ".new");
         let mut out = File::options().write(true).create(true).truncate(true).mode(0o600).open(&new)?;

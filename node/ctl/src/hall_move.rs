@@ -8,7 +8,7 @@ use onsale_api::hall_move::{AssignedParty, HallMove, MoveToHall};
 
 use crate::args::Relocate;
 use crate::client::Client;
-use crate::{Output, api, plans, tables, terminal};
+use crate::{Output, api, files, plans, tables, terminal};
 
 const TIMEOUT: Duration = Duration::from_secs(120);
 
@@ -39,7 +39,7 @@ pub(crate) fn relocate(client: &Client, args: Relocate) -> anyhow::Result<Output
         request.hall_id = Some(crate::revision::hall_id(client, &hall)?);
     }
     if let Some(file) = args.assign {
-        let text = crate::files::read_text(&file, crate::files::SAVED_BYTES_MAX)?;
+        let text = files::read_text(&file, files::SAVED_BYTES_MAX)?;
         let saved: Proposal = serde_json::from_str(&text)
             .with_context(|| format!("{} is not a proposal. Save one with --json", file.display()))?;
         request.parties = saved.parties;

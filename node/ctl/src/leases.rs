@@ -11,10 +11,9 @@ use onsale_units::url::percent_encode;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
-use super::{Output, files};
-use crate::api;
 use crate::client::{Client, parameter};
 use crate::reports::report;
+use crate::{Output, api, files};
 
 #[derive(Subcommand, Debug)]
 pub enum Leases {

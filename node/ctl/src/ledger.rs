@@ -7,13 +7,14 @@ use std::collections::BTreeSet;
 use std::io::{self, BufRead as _};
 use std::path::PathBuf;
 
+use anyhow::Result;
 use clap::{Args, Subcommand};
 use onsale_api::ledger::SetAccountHolder;
 use onsale_api::requests::{BookTransfer, Collected, Period};
 use serde_json::{Value, json};
 
 use crate::client::Client;
-use crate::reports::report;
+use crate::reports::{report, rows};
 use crate::{Output, api, event_names};
 
 #[derive(Subcommand, Debug)]
@@ -93,7 +94,7 @@ pub struct Reconcile {
     map: crate::mapping::MapArgs,
 }
 
-pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Money, as_json: bool) -> Result<Output> {
     Ok(match verb {
         Money::Balances { event } => report(
             client.json(&api::GetBalances { event_id: event })?,
@@ -117,7 +118,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
             Output { json, ..report(json!({ "postings": legs }), "", &[columns]) }
         }
         Money::Settle { events, period } => {
-            let mut ids = event_ids(client, &events, false)?;
+            let mut ids = event_ids(client, &events, TestEvents::Skipped)?;
             if events.eq_ignore_ascii_case("all") {
                 match former_events(client, &ids) {
                     Ok(former) => ids.extend(former),
@@ -128,7 +129,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
         }
         Money::Close { events, until } => {
             let mut closed = Vec::new();
-            for event in event_ids(client, &events, false)? {
+            for event in event_ids(client, &events, TestEvents::Skipped)? {
                 client.execute(&api::ClosePeriod {
                     event_id: event,
                     body: Period { from: None, until: until.clone() },
@@ -146,7 +147,7 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
         }
         Money::SetHolder { events, request } => {
             let mut changed = Vec::new();
-            for event in event_ids(client, &events, true)? {
+            for event in event_ids(client, &events, TestEvents::Included)? {
                 let result = client.json(&api::SetHolder { event_id: event, body: request.clone() })?;
                 changed.extend((result["is_used"] == true).then_some(event));
             }
@@ -164,17 +165,21 @@ pub fn run(client: &Client, verb: Money, as_json: bool) -> anyhow::Result<Output
     })
 }
 
-fn rows(list: &Value) -> impl Iterator<Item = &Value> {
-    list.as_array().into_iter().flatten()
+/// Whether `all` means the events in test mode too.
+#[derive(Clone, Copy, PartialEq)]
+pub(crate) enum TestEvents {
+    Included,
+    Skipped,
 }
 
 /// Resolves `1,Aida` or `all` to event IDs. If `all` skips events in test mode, it prints how many.
-pub(crate) fn event_ids(client: &Client, events: &str, with_test_mode: bool) -> anyhow::Result<Vec<u64>> {
+pub(crate) fn event_ids(client: &Client, events: &str, tests: TestEvents) -> Result<Vec<u64>> {
     if events.eq_ignore_ascii_case("all") {
         // A `reserved` event was never fully created, so it has no ledger.
         let all = client.send(&api::list_events())?.events.into_iter();
-        let (chosen, skipped): (Vec<_>, Vec<_>) =
-            all.filter(|event| event.state != "reserved").partition(|event| with_test_mode || !event.test_mode);
+        let (chosen, skipped): (Vec<_>, Vec<_>) = all
+            .filter(|event| event.state != "reserved")
+            .partition(|event| tests == TestEvents::Included || !event.test_mode);
         if !skipped.is_empty() {
             eprintln!("note: events in test mode skipped: {}. Name an event to include it", skipped.len());
         }
@@ -188,20 +193,23 @@ pub(crate) fn event_ids(client: &Client, events: &str, with_test_mode: bool) -> 
     if all.iter().any(|it| event_names::folded(&it.name) == whole) {
         return Ok(vec![event_names::find(&all, events)?]);
     }
-    let ids: anyhow::Result<BTreeSet<u64>> = parts().map(|part| event_names::find(&all, part)).collect();
-    ids.map(Vec::from_iter)
+    let mut ids = BTreeSet::new();
+    for part in parts() {
+        ids.insert(event_names::find(&all, part)?);
+    }
+    Ok(Vec::from_iter(ids))
 }
 
 /// Returns the events in which the caller has money, although they have moved to another organiser.
-fn former_events(client: &Client, current: &[u64]) -> anyhow::Result<BTreeSet<u64>> {
+fn former_events(client: &Client, current: &[u64]) -> Result<BTreeSet<u64>> {
     let table = client.json(&api::GetAccountingReport { query: Default::default() })?;
     let column = rows(&table["columns"]).position(|it| it["name"] == "event_id");
     let ids = rows(&table["rows"]).filter_map(|row| row[column?].as_str()?.parse::<u64>().ok());
-    Ok(&BTreeSet::from_iter(ids) - &BTreeSet::from_iter(current.iter().copied()))
+    Ok(ids.filter(|id| !current.contains(id)).collect())
 }
 
 /// Adds up the settlements of events by party.
-fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Output> {
+fn settle(client: &Client, events: &[u64], period: &Period) -> Result<Output> {
     let responses = events.iter().map(|&event_id| client.json(&api::GetSettlement { event_id, query: period.clone() }));
     let settlements: Vec<Value> = responses.collect::<Result<_, _>>()?;
     let catalogue = crate::catalogue::Catalogue::read(client);
@@ -209,9 +217,10 @@ fn settle(client: &Client, events: &[u64], period: &Period) -> anyhow::Result<Ou
 }
 
 /// Prints each difference as it is found: there may be millions.
-fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> anyhow::Result<Output> {
+fn reconcile(client: &Client, args: Reconcile, as_json: bool) -> Result<Output> {
     // A provider's statement has every payment that it took, in test mode too.
-    let events = event_ids(client, &args.events, args.by.partner_id.is_none())?;
+    let tests = if args.by.partner_id.is_none() { TestEvents::Included } else { TestEvents::Skipped };
+    let events = event_ids(client, &args.events, tests)?;
     let (from_ms, until_ms) = args.period.bounds()?;
     // A provider's statement has the payments of other events too, so filter by the references' event prefix.
     let is_subset = args.by.partner_id.is_none() && !args.events.eq_ignore_ascii_case("all");

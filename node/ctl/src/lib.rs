@@ -72,11 +72,14 @@ mod waiting_room;
 #[cfg(test)]
 mod tests;
 
+use anyhow::Result;
 pub use args::Args;
 pub use event_names::EventNames;
+use onsale_api::responses::Applied;
 use onsale_auth::trust::Trust;
 use serde::Serialize;
 
+use self::args::Noun;
 use self::client::Client;
 
 /// A command's result, as JSON and as text.
@@ -88,8 +91,17 @@ struct Output {
 }
 
 impl Output {
-    fn new<T: Serialize>(value: &T, table: String) -> anyhow::Result<Output> {
+    fn new<T: Serialize>(value: &T, table: String) -> Result<Output> {
         Ok(Output { json: serde_json::to_value(value)?, table, unchanged: None })
+    }
+
+    fn rendered<T: Serialize>(value: &T, render: impl FnOnce(&T) -> String) -> Result<Output> {
+        Output::new(value, render(value))
+    }
+
+    /// Reports the `outcome` of a sale's command.
+    fn applied(applied: &Applied, outcome: &str) -> Result<Output> {
+        Output::new(applied, tables::applied(applied, outcome))
     }
 
     /// Builds a plain acknowledgement.
@@ -98,21 +110,23 @@ impl Output {
     }
 
     /// Marks a command that succeeded without effect. A bare acknowledgement would contradict that, so it is dropped.
-    fn unchanged_if(mut self, is_unchanged: bool, reason: &str) -> Output {
-        if is_unchanged {
-            self.unchanged = Some(reason.to_owned());
-            // A bare acknowledgement is an `Output::done`, or the API's `Applied` response, which has a log index.
-            if self.json.get("done").is_some() || self.json.get("log_index").is_some() {
-                self.table.clear();
-            }
+    fn unchanged(mut self, reason: &str) -> Output {
+        self.unchanged = Some(reason.to_owned());
+        // A bare acknowledgement is an `Output::done`, or the API's `Applied` response, which has a log index.
+        if self.json.get("done").is_some() || self.json.get("log_index").is_some() {
+            self.table.clear();
         }
         self
+    }
+
+    fn unchanged_if(self, is_unchanged: bool, reason: &str) -> Output {
+        if is_unchanged { self.unchanged(reason) } else { self }
     }
 }
 
 impl Args {
     /// Looks up the events that the command line names.
-    pub fn look_up(&self, names: &EventNames) -> anyhow::Result<()> {
+    pub fn look_up(&self, names: &EventNames) -> Result<()> {
         names.look_up(|| self.client())?;
         if let Some(event) = names.only_event().filter(|_| !self.json) {
             venue_time::use_event(&self.client()?, event);
@@ -120,7 +134,7 @@ impl Args {
         Ok(())
     }
 
-    fn client(&self) -> anyhow::Result<Client> {
+    fn client(&self) -> Result<Client> {
         let trust = Trust {
             ca_cert: self.ca_cert.as_deref(),
             // The client certificate.
@@ -130,64 +144,64 @@ impl Args {
     }
 }
 
-pub fn run(args: Args) -> anyhow::Result<()> {
+pub fn run(args: Args) -> Result<()> {
     let client = args.client()?;
     let Args { json, noun, .. } = args;
     let no_op = unchanged::reason(&client, &noun);
     let output = match noun {
-        args::Noun::Events { verb } => events::run(&client, verb, json)?,
-        args::Noun::Series(verb) => series::run(&client, verb, json)?,
-        args::Noun::Plan { verb } => plans::run(verb)?,
-        args::Noun::Prices { verb } => prices::run(&client, verb)?,
-        args::Noun::Tickets { verb } => tickets::run(&client, verb, json)?,
-        args::Noun::Payments { verb } => payments::run(&client, verb)?,
-        args::Noun::AfterSaleCommand(noun) => after_sale::run(&client, noun)?,
-        args::Noun::Money(verb) => ledger::run(&client, verb, json)?,
-        args::Noun::BankTransfers { verb } => bank_transfers::run(&client, verb, json)?,
-        args::Noun::Audit(verb) => audit::run(&client, verb)?,
-        args::Noun::Codes(verb) => promo_codes::run(&client, verb)?,
-        args::Noun::Leases(verb) => leases::run(&client, verb)?,
-        args::Noun::Orders { verb } => operations::orders(&client, verb, json)?,
-        args::Noun::Holds { verb } => operations::holds(&client, verb, json)?,
-        args::Noun::Safety { verb } => safety::run(&client, verb)?,
-        args::Noun::Backup(verb) => backup::run(&client, verb)?,
-        args::Noun::MasterKey(verb) => master_key::run(&client, verb)?,
-        args::Noun::Invoices(command) => invoices::run(&client, command)?,
-        args::Noun::Customers(verb) => customers::run(&client, verb)?,
-        args::Noun::Imports(verb) => imports::run(&client, verb)?,
-        args::Noun::Agents(verb) => agents::run(&client, verb)?,
-        args::Noun::GiftCards(args) => gift_cards::run(&client, args)?,
-        args::Noun::Members(verb) => members::run(&client, verb)?,
-        args::Noun::Privacy(verb) => privacy::run(&client, verb)?,
-        args::Noun::Queue { verb } => waiting_room::run(&client, verb)?,
-        args::Noun::Profile(verb) => profile::run(&client, verb)?,
-        args::Noun::Uploads(verb) => uploads::run(&client, verb)?,
-        args::Noun::Partners { verb } => operations::partners(&client, verb)?,
-        args::Noun::Keys { verb } => operations::keys(&client, verb)?,
-        args::Noun::Nodes { verb } => operations::nodes(&client, verb)?,
-        args::Noun::Standby(verb) => standby::run(&client, verb)?,
-        args::Noun::Recovery(verb) => recovery::run(&client, verb)?,
-        args::Noun::Transactions(verb) => transactions::run(&client, verb)?,
-        args::Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
-        args::Noun::Rollout(options) => rollout::run(&client, options)?,
-        args::Noun::Flags(verb) => feature_flags::run(&client, verb)?,
-        args::Noun::Clock { verb } => clock::run(&client, verb)?,
-        args::Noun::Rehearse(options) => return rehearsal::run(&client, options, json),
-        args::Noun::Shed(options) => shedding::shed(&client, options)?,
-        args::Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
-        args::Noun::Organisers(verb) => organisers::run(&client, verb)?,
-        args::Noun::Groups { verb } => operations::groups(&client, verb)?,
-        args::Noun::Top(top) => match top::run(&client, top, json)? {
+        Noun::Events { verb } => events::run(&client, verb, json)?,
+        Noun::Series(verb) => series::run(&client, verb, json)?,
+        Noun::Plan { verb } => plans::run(verb)?,
+        Noun::Prices { verb } => prices::run(&client, verb)?,
+        Noun::Tickets { verb } => tickets::run(&client, verb, json)?,
+        Noun::Payments { verb } => payments::run(&client, verb)?,
+        Noun::AfterSaleCommand(noun) => after_sale::run(&client, noun)?,
+        Noun::Money(verb) => ledger::run(&client, verb, json)?,
+        Noun::BankTransfers { verb } => bank_transfers::run(&client, verb, json)?,
+        Noun::Audit(verb) => audit::run(&client, verb)?,
+        Noun::Codes(verb) => promo_codes::run(&client, verb)?,
+        Noun::Leases(verb) => leases::run(&client, verb)?,
+        Noun::Orders { verb } => operations::orders(&client, verb, json)?,
+        Noun::Holds { verb } => operations::holds(&client, verb, json)?,
+        Noun::Safety { verb } => safety::run(&client, verb)?,
+        Noun::Backup(verb) => backup::run(&client, verb)?,
+        Noun::MasterKey(verb) => master_key::run(&client, verb)?,
+        Noun::Invoices(command) => invoices::run(&client, command)?,
+        Noun::Customers(verb) => customers::run(&client, verb)?,
+        Noun::Imports(verb) => imports::run(&client, verb)?,
+        Noun::Agents(verb) => agents::run(&client, verb)?,
+        Noun::GiftCards(args) => gift_cards::run(&client, args)?,
+        Noun::Members(verb) => members::run(&client, verb)?,
+        Noun::Privacy(verb) => privacy::run(&client, verb)?,
+        Noun::Queue { verb } => waiting_room::run(&client, verb)?,
+        Noun::Profile(verb) => profile::run(&client, verb)?,
+        Noun::Uploads(verb) => uploads::run(&client, verb)?,
+        Noun::Partners { verb } => operations::partners(&client, verb)?,
+        Noun::Keys { verb } => operations::keys(&client, verb)?,
+        Noun::Nodes { verb } => operations::nodes(&client, verb)?,
+        Noun::Standby(verb) => standby::run(&client, verb)?,
+        Noun::Recovery(verb) => recovery::run(&client, verb)?,
+        Noun::Transactions(verb) => transactions::run(&client, verb)?,
+        Noun::Upgrade { verb } => upgrade::run(&client, verb)?,
+        Noun::Rollout(options) => rollout::run(&client, options)?,
+        Noun::Flags(verb) => feature_flags::run(&client, verb)?,
+        Noun::Clock { verb } => clock::run(&client, verb)?,
+        Noun::Rehearse(options) => return rehearsal::run(&client, options, json),
+        Noun::Shed(options) => shedding::shed(&client, options)?,
+        Noun::Breakers(verb) => shedding::breakers(&client, verb)?,
+        Noun::Organisers(verb) => organisers::run(&client, verb)?,
+        Noun::Groups { verb } => operations::groups(&client, verb)?,
+        Noun::Top(top) => match top::run(&client, top, json)? {
             Some(output) => output,
             None => return Ok(()),
         },
-        args::Noun::Observe { sale } => operations::observe(&client, sale)?,
+        Noun::Observe { sale } => operations::observe(&client, sale)?,
     };
     let output = output.unchanged_if(no_op.is_some(), no_op.unwrap_or_default());
     print(output, json)
 }
 
-fn print(output: Output, json: bool) -> anyhow::Result<()> {
+fn print(output: Output, json: bool) -> Result<()> {
     let notice = output.unchanged.map(|reason| format!("Nothing was changed: {reason}."));
     let text = match notice {
         notice if json => {

@@ -6,10 +6,9 @@ use anyhow::{bail, ensure};
 use clap::Subcommand;
 use onsale_api::master_key::{MasterKey, RotateMasterKey};
 
-use super::Output;
-use crate::api;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 const STALLED_AFTER: Duration = Duration::from_secs(120);
 
@@ -30,13 +29,13 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let (key, advice): (MasterKey, _) = match verb {
         Verb::Show => (client.send(&api::GetMasterKey {})?, ""),
-        Verb::Rotate { leaked: true } => (
-            rotate(client, true)?,
+        Verb::Rotate { leaked } if leaked => (
+            rotate(client, leaked)?,
             "\nRemove the old key from the nodes' files. If you have a recovery file, download a new one.\n\
              A shop with shop.secrets or ONSALE_SHOP_SECRETS keeps its links until you replace those secrets.",
         ),
-        Verb::Rotate { leaked: false } => (
-            rotate(client, false)?,
+        Verb::Rotate { leaked } => (
+            rotate(client, leaked)?,
             "\nRemove the old key from the nodes' files, and keep it with the older backups.\n\
              If you have a recovery file, download a new one.\n\
              If it has leaked, also run `onsale ctl master-key revoke-links`.",

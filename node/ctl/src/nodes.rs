@@ -1,11 +1,12 @@
 //! The `onsale ctl nodes` commands that change the set of Raft voters. Each explains the consequences for the cluster.
 
+use anyhow::Result;
 use onsale_api::requests::Recover;
 
 use crate::client::Client;
 use crate::{Output, api, standby};
 
-pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
+pub fn promote(client: &Client, node: u64) -> Result<Output> {
     let list = client.send(&api::ListNodes {})?;
     client.execute(&api::PromoteNode { node_id: node })?;
     let mut nodes = list.nodes.iter();
@@ -17,7 +18,7 @@ pub fn promote(client: &Client, node: u64) -> anyhow::Result<Output> {
     Ok(Output::done(&format!("node {node} can host replicas and vote{condition}")))
 }
 
-pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
+pub fn drain(client: &Client, node: u64) -> Result<Output> {
     // Read first, so that an error means that nothing was done.
     let nodes = client.send(&api::ListNodes {})?;
     let groups = client.send(&api::ListGroups { query: Default::default() })?;
@@ -39,18 +40,18 @@ pub fn drain(client: &Client, node: u64) -> anyhow::Result<Output> {
     }))
 }
 
-pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> anyhow::Result<Output> {
+pub fn remove(client: &Client, node: u64, may_reduce_redundancy: bool) -> Result<Output> {
     let query = api::RemoveQuery { accept_reduced_redundancy: may_reduce_redundancy };
     client.execute(&api::RemoveNode { node_id: node, query })?;
     Ok(Output::done(&format!("node {node} was removed from the cluster")))
 }
 
-pub fn recover(client: &Client, body: Recover) -> anyhow::Result<Output> {
+pub fn recover(client: &Client, body: Recover) -> Result<Output> {
     let takeover = client.with_timeout(standby::WATCH_TIMEOUT).send(&api::RecoverCluster { body })?;
     // `forced_from` is set only if a takeover was actually forced.
     if takeover.forced_from.is_none() {
         let output = Output::new(&takeover, String::new())?;
-        return Ok(output.unchanged_if(true, "those nodes are not members"));
+        return Ok(output.unchanged("those nodes are not members"));
     }
     let mut lines = vec![
         crate::recovery::await_report(client),

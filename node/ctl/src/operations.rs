@@ -1,18 +1,18 @@
 //! The `orders`, `holds`, `partners`, `keys`, `nodes`, `groups` and `observe` commands of `onsale ctl`.
 
+use anyhow::Result;
 use onsale_api::invitation;
 use onsale_api::requests::{
     AddKey, AddPartner, Invite, Join, Recover, RevokeKeyQuery, SearchQuery, SetAddresses, Transfer,
 };
 use onsale_api::responses::{HoldPage, LogFilter, OrderPage, PartnerList, Sampling};
 
-use super::args::{Groups, Holds, Keys, Nodes, OrderOrHold, Orders, Partners, Search};
-use super::{Output, replacement, tables};
+use crate::args::{Groups, Holds, Keys, Nodes, OrderOrHold, Orders, Partners, Search};
 use crate::catalogue::Catalogue;
 use crate::client::{Client, parameter};
-use crate::{api, nodes, order_details};
+use crate::{Output, api, nodes, order_details, replacement, tables};
 
-pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Output> {
+pub fn orders(client: &Client, verb: Orders, json: bool) -> Result<Output> {
     let table = |page: &OrderPage| {
         if json {
             return String::new();
@@ -21,10 +21,7 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
         tables::orders(page, &Catalogue::read(client), &details)
     };
     match verb {
-        Orders::List(search) => {
-            let page = client.send(&api::SearchOrders { query: query(search) })?;
-            Output::new(&page, table(&page))
-        }
+        Orders::List(search) => Output::rendered(&client.send(&api::SearchOrders { query: query(search) })?, table),
         Orders::Show { order } => {
             let row = client.send(&api::FindOrder { order_id: parameter("order_id", &order)? })?;
             let page = OrderPage { orders: vec![row.clone()], ..OrderPage::default() };
@@ -36,19 +33,15 @@ pub fn orders(client: &Client, verb: Orders, json: bool) -> anyhow::Result<Outpu
             let order_id = parameter("order_id", &id)?;
             let look_up = || client.send(&api::FindOrder { order_id }).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let applied = client.send(&api::CancelOrder { event_id: event, order_id })?;
-            Output::new(&applied, tables::applied(&applied, "order cancelled"))
+            Output::applied(&client.send(&api::CancelOrder { event_id: event, order_id })?, "order cancelled")
         }
     }
 }
 
-pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output> {
+pub fn holds(client: &Client, verb: Holds, json: bool) -> Result<Output> {
     let table = |page: &HoldPage| tables::holds(page, &Catalogue::read_if(client, !json));
     match verb {
-        Holds::List(search) => {
-            let page = client.send(&api::SearchHolds { query: query(search) })?;
-            Output::new(&page, table(&page))
-        }
+        Holds::List(search) => Output::rendered(&client.send(&api::SearchHolds { query: query(search) })?, table),
         Holds::Show { hold } => {
             let row = client.send(&api::FindHold { hold_id: parameter("hold_id", &hold)? })?;
             let page = HoldPage { holds: vec![row.clone()], ..HoldPage::default() };
@@ -58,18 +51,14 @@ pub fn holds(client: &Client, verb: Holds, json: bool) -> anyhow::Result<Output>
             let hold_id = parameter("hold_id", &id)?;
             let look_up = || client.send(&api::FindHold { hold_id }).map(|row| row.event_id);
             let event = event.map_or_else(look_up, Ok)?;
-            let applied = client.send(&api::ReleaseHold { event_id: event, hold_id })?;
-            Output::new(&applied, tables::applied(&applied, "hold released"))
+            Output::applied(&client.send(&api::ReleaseHold { event_id: event, hold_id })?, "hold released")
         }
     }
 }
 
-pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
+pub fn partners(client: &Client, verb: Partners) -> Result<Output> {
     match verb {
-        Partners::List => {
-            let list = client.send(&api::ListPartners {})?;
-            Output::new(&list, tables::partners(&list))
-        }
+        Partners::List => Output::rendered(&client.send(&api::ListPartners {})?, tables::partners),
         Partners::Webhooks => {
             let list = client.send(&api::ListPartnerWebhooks {})?;
             let mut table = tables::new_table(&["webhook", "partner", "key", "receiver", "refused", "status"]);
@@ -99,12 +88,9 @@ pub fn partners(client: &Client, verb: Partners) -> anyhow::Result<Output> {
     }
 }
 
-pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
+pub fn keys(client: &Client, verb: Keys) -> Result<Output> {
     match verb {
-        Keys::List => {
-            let list = client.send(&api::ListKeys {})?;
-            Output::new(&list, tables::keys(&list))
-        }
+        Keys::List => Output::rendered(&client.send(&api::ListKeys {})?, tables::keys),
         Keys::Add { partner, operator, role, organiser, from, until, holder, log_in, all_orders, own_orders } => {
             let password = std::env::var("ONSALE_PASSWORD").ok().filter(|_| log_in.is_some());
             let has_password = password.is_some();
@@ -167,12 +153,9 @@ pub fn keys(client: &Client, verb: Keys) -> anyhow::Result<Output> {
     }
 }
 
-pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
+pub fn nodes(client: &Client, verb: Nodes) -> Result<Output> {
     match verb {
-        Nodes::List => {
-            let list = client.send(&api::ListNodes {})?;
-            Output::new(&list, tables::nodes(&list))
-        }
+        Nodes::List => Output::rendered(&client.send(&api::ListNodes {})?, tables::nodes),
         Nodes::Join { node, peer_address, partner_address, http_address } => {
             let body = Join { node_id: node, peer_address, partner_address, http_address };
             client.execute(&api::AddNode { body })?;
@@ -221,12 +204,9 @@ pub fn nodes(client: &Client, verb: Nodes) -> anyhow::Result<Output> {
     }
 }
 
-pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Output> {
+pub fn groups(client: &Client, verb: Groups) -> Result<Output> {
     match verb {
-        Groups::List => {
-            let list = client.send(&api::ListGroups { query: Default::default() })?;
-            Output::new(&list, tables::groups(&list))
-        }
+        Groups::List => Output::rendered(&client.send(&api::ListGroups { query: Default::default() })?, tables::groups),
         Groups::Transfer { group, to } => {
             client.execute(&api::TransferLeadership { group_id: group, body: Transfer { to } })?;
             Ok(Output::done(&format!("transferring leadership of group {group} to node {to}")))
@@ -242,7 +222,7 @@ pub fn groups(client: &Client, verb: Groups) -> anyhow::Result<Output> {
     }
 }
 
-pub fn observe(client: &Client, sale: u64) -> anyhow::Result<Output> {
+pub fn observe(client: &Client, sale: u64) -> Result<Output> {
     let state = client.json(&api::InspectReplica { event_id: sale })?;
     let table = tables::sale_state(&state);
     Output::new(&state, table)

@@ -8,6 +8,7 @@ use serde_json::Value;
 
 use crate::api;
 use crate::client::Client;
+use crate::reports::rows;
 
 /// Bounds the cost for one event when a filter has picked a few orders from a long period.
 const PAGES_MAX: usize = 5;
@@ -38,8 +39,7 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
             let Ok(report) = list.and_then(|it| client.send_request::<Value>(&it)) else {
                 break;
             };
-            let rows = report["rows"].as_array().into_iter().flatten();
-            by_order.extend(rows.map(|row| details(&report["columns"], row)));
+            by_order.extend(rows(&report["rows"]).map(|row| details(&report["columns"], row)));
             let Some(next) = report["next_page"].as_str() else {
                 break;
             };
@@ -51,8 +51,7 @@ pub fn read(client: &Client, orders: &[OrderRow]) -> BTreeMap<String, Details> {
 
 fn details(columns: &Value, row: &Value) -> (String, Details) {
     let cell = |name: &str| {
-        let mut columns = columns.as_array().into_iter().flatten();
-        let at = columns.position(|it| it["name"] == name);
+        let at = rows(columns).position(|it| it["name"] == name);
         let text = at.and_then(|at| row[at].as_str()).unwrap_or_default();
         onsale_units::text::safe_line(text).into_owned()
     };

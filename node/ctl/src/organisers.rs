@@ -29,8 +29,7 @@ pub enum Verb {
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     let list = client.send(&api::ListOrganiserActors {})?;
     let actor_id = |name: &str| {
-        let mut actors = list.organisers.iter();
-        let actor = actors.find(|it| it.organiser == name || it.actor_id.to_string() == name);
+        let actor = list.organisers.iter().find(|it| it.organiser == name || it.actor_id.to_string() == name);
         actor.map(|it| it.actor_id).with_context(|| format!("{name:?} has no actor. See `onsale ctl organisers list`"))
     };
     match verb {

@@ -1,15 +1,14 @@
 //! `onsale ctl payments`: lists and resolves pending payments, pending refunds and unmatched funds.
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use onsale_api::requests::RefundCharge;
 use onsale_api::responses;
 
-use super::args::Payments;
-use super::{Output, tables};
-use crate::api;
+use crate::args::Payments;
 use crate::client::{Client, parameter};
+use crate::{Output, api, tables};
 
-pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Payments) -> Result<Output> {
     match verb {
         Payments::List { event } => {
             let payments = match event {
@@ -50,12 +49,12 @@ pub fn run(client: &Client, verb: Payments) -> anyhow::Result<Output> {
     }
 }
 
-fn retry(client: &Client, event: u64, order: &str, charge: Option<&str>) -> anyhow::Result<responses::Applied> {
+fn retry(client: &Client, event: u64, order: &str, charge: Option<&str>) -> Result<responses::Applied> {
     let body = api::RetryRefund { charge: charge.map(str::to_owned) };
     client.send(&api::RetryStoppedRefund { event_id: event, order_id: parameter("order_id", order)?, body })
 }
 
-fn retry_all(client: &Client, event: u64) -> anyhow::Result<Output> {
+fn retry_all(client: &Client, event: u64) -> Result<Output> {
     let list = client.send(&api::ListPayments { event_id: event })?;
     let mut retried = std::collections::BTreeSet::new();
     for payment in &list.payments {
@@ -72,9 +71,8 @@ fn retry_all(client: &Client, event: u64) -> anyhow::Result<Output> {
 }
 
 /// Reads an amount in the currency of a charge.
-fn minor_units(payment: &responses::Payment, charge: Option<&str>, text: &str) -> anyhow::Result<i64> {
-    let mut charges = payment.charges.iter();
-    let charge = charges.find(|it| charge.is_none_or(|name| it.charge == name.trim()));
+fn minor_units(payment: &responses::Payment, charge: Option<&str>, text: &str) -> Result<i64> {
+    let charge = payment.charges.iter().find(|it| charge.is_none_or(|name| it.charge == name.trim()));
     let charge = charge.context("the order has no such charge. See `onsale ctl payments show`")?;
     let currency = onsale_prices::Currency::from_code(&charge.currency)
         .context("the charge's currency is unknown. Omit --amount")?;

@@ -2,13 +2,13 @@
 
 use std::path::Path;
 
-use anyhow::anyhow;
+use anyhow::{Result, anyhow};
 
-use super::args::Plan;
-use super::{Output, files, tables};
+use crate::args::Plan;
+use crate::{Output, files, tables};
 use onsale_plan::{self, Options, StageChoice};
 
-pub fn run(verb: Plan) -> anyhow::Result<Output> {
+pub fn run(verb: Plan) -> Result<Output> {
     let strict = Options { requires_wheelchair_choice: true, ..Options::default() };
     match verb {
         Plan::Check { file, dedupe, stage, wheelchair_marks } => {
@@ -21,7 +21,7 @@ pub fn run(verb: Plan) -> anyhow::Result<Output> {
     }
 }
 
-fn convert(file: &Path, options: &Options, is_for_pretix: bool) -> anyhow::Result<Output> {
+fn convert(file: &Path, options: &Options, is_for_pretix: bool) -> Result<Output> {
     let parsed =
         onsale_plan::normalise(&read(file)?, options).map_err(|error| anyhow!("{}: {error}", file.display()))?;
     crate::terminal::warn(&parsed.report.warnings);
@@ -30,7 +30,7 @@ fn convert(file: &Path, options: &Options, is_for_pretix: bool) -> anyhow::Resul
     Output::new(&plan, onsale_units::text::safe_json(&json).to_string())
 }
 
-fn check(file: &Path, options: &Options) -> anyhow::Result<Output> {
+fn check(file: &Path, options: &Options) -> Result<Output> {
     let name = file.display();
     let bytes = read(file)?;
     let imported = onsale_plan::read(&bytes, options).map_err(|error| anyhow!("{name}: {error}"))?;
@@ -38,7 +38,7 @@ fn check(file: &Path, options: &Options) -> anyhow::Result<Output> {
 }
 
 /// Reads a plan file up to the size limit. A sketch or a seat list is converted to a JSON plan.
-pub(crate) fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
+pub(crate) fn read(file: &Path) -> Result<Vec<u8>> {
     let name = file.display();
     let bytes = files::read_bytes(file, onsale_plan::BYTES_MAX)?;
     onsale_plan::to_plan_json(bytes).map_err(|error| anyhow!("{name}: {error}"))

@@ -1,9 +1,8 @@
 //! `onsale ctl prices`: checks, sets and shows price lists, and previews the price of a cart.
 
 use std::path::Path;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::anyhow;
+use anyhow::{Result, anyhow};
 use onsale_api::operation::ClientOperation;
 use onsale_api::price_preview::{self, Question};
 use onsale_api::{responses, timestamp};
@@ -11,17 +10,15 @@ use onsale_plan::Options;
 use onsale_prices::{BYTES_MAX, PriceList};
 use onsale_proto::channel::v1::SeatMap;
 
-use super::args::{Explain, Prices};
-use super::{Output, plans, tables};
-use crate::api;
+use crate::args::{Explain, Prices};
 use crate::client::Client;
+use crate::{Output, api, files, plans, tables, terminal};
 
-pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Prices) -> Result<Output> {
     match verb {
         Prices::Set { event, file } => set(client, event, &file),
         Prices::Earned { event } => {
-            let earnings = client.send(&api::GetEarnings { event_id: event })?;
-            Output::new(&earnings, tables::earnings(&earnings))
+            Output::rendered(&client.send(&api::GetEarnings { event_id: event })?, tables::earnings)
         }
         Prices::Show { event, version } => {
             let prices = get_prices(client, event, version)?;
@@ -39,12 +36,12 @@ pub fn run(client: &Client, verb: Prices) -> anyhow::Result<Output> {
 }
 
 /// Sets an event's price list, and reports the resulting version.
-fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
+fn set(client: &Client, event: u64, file: &Path) -> Result<Output> {
     // Validate locally first, so that an error names the file.
     read(file)?;
     let before = get_prices(client, event, None).ok().map(|it| it.version);
     let applied = client.send(&api::SetPrices { event_id: event, file: bytes(file)?.into() })?;
-    crate::terminal::warn(&applied.warnings);
+    terminal::warn(&applied.warnings);
     let prices = get_prices(client, event, None)?;
     let mut table = format!("event {event} uses price list version {}", prices.version);
     if !prices.not_in_plan.is_empty() {
@@ -57,39 +54,39 @@ fn set(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
     Ok(Output::new(&applied, table)?.unchanged_if(is_same, &reason))
 }
 
-fn get_prices(client: &Client, event: u64, version: Option<u32>) -> anyhow::Result<responses::Prices> {
+fn get_prices(client: &Client, event: u64, version: Option<u32>) -> Result<responses::Prices> {
     client.send(&api::GetPrices { event_id: event, query: api::PricesQuery { version } })
 }
 
-fn bytes(file: &Path) -> anyhow::Result<Vec<u8>> {
-    crate::files::read_bytes(file, BYTES_MAX)
+fn bytes(file: &Path) -> Result<Vec<u8>> {
+    files::read_bytes(file, BYTES_MAX)
 }
 
-fn read(file: &Path) -> anyhow::Result<PriceList> {
+fn read(file: &Path) -> Result<PriceList> {
     let name = file.display();
-    let text = crate::files::read_text(file, BYTES_MAX)?;
+    let text = files::read_text(file, BYTES_MAX)?;
     PriceList::read(&text, timestamp::parse).map_err(|errors| {
         let errors = errors.to_string().replace('\n', "; ");
         anyhow!("{name} is not a valid price list: {errors}")
     })
 }
 
-fn check(file: &Path, plan: Option<&Path>) -> anyhow::Result<Output> {
+fn check(file: &Path, plan: Option<&Path>) -> Result<Output> {
     let list = read(file)?;
     let map = plan.map(seat_map).transpose()?;
     let report = price_preview::report(list, map.as_ref());
-    crate::terminal::warn(&report.warnings);
+    terminal::warn(&report.warnings);
     Output::new(&report, tables::prices(&report))
 }
 
-fn seat_map(plan: &Path) -> anyhow::Result<SeatMap> {
+fn seat_map(plan: &Path) -> Result<SeatMap> {
     let options = Options { dedupe: true, ..Options::default() };
     let parsed = onsale_plan::read(&plans::read(plan)?, &options);
     let map = parsed.map_err(|error| anyhow!("{}: {error}", plan.display()))?;
     Ok(map.seat_map)
 }
 
-fn preview(client: &Client, args: Explain) -> anyhow::Result<Output> {
+fn preview(client: &Client, args: Explain) -> Result<Output> {
     let list = read(&args.file)?;
     let question = Question {
         tickets: args.tickets,
@@ -101,13 +98,12 @@ fn preview(client: &Client, args: Explain) -> anyhow::Result<Output> {
         sold: args.sold,
         used: args.used,
     };
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
     let quote = match args.event {
         Some(event) => {
             let explain = api::ExplainEventPrices { event_id: event, file: bytes(&args.file)?.into() };
             client.send_request(&explain.write()?.with_query(&query(question))?)?
         }
-        None => price_preview::explain(&list, question, now_ms)?,
+        None => price_preview::explain(&list, question, files::now_ms() as i64)?,
     };
     Output::new(&quote, tables::quote(&quote, &list.currency()))
 }

@@ -5,10 +5,9 @@ use clap::{ArgGroup, Args, Subcommand};
 use onsale_api::requests::{ChangePrivacy, ChangeTerm, ErasureQuery, SubjectOrder, SubjectQuery};
 use serde_json::Value;
 
-use super::Output;
-use crate::api;
 use crate::client::Client;
 use crate::reports::report;
+use crate::{Output, api};
 
 /// The fields of an erasure's progress. A node is *scrubbed* once the erased data is gone from its files too.
 const ERASURE_FIELDS: &str = "receipt is_complete scrubbed_nodes pending_nodes";

@@ -2,7 +2,7 @@
 
 use std::path::PathBuf;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use clap::{Args, Subcommand};
 use onsale_api::profile::{LanguageChoice, OfferedLanguages, OrganiserQuery, Profile};
 use onsale_api::requests;
@@ -96,7 +96,7 @@ impl Owner {
     }
 
     /// Warns of a profile that no event uses, as happens when `--organiser` is misspelt or forgotten.
-    fn warn_if_unused(&self, client: &Client) -> anyhow::Result<()> {
+    fn warn_if_unused(&self, client: &Client) -> Result<()> {
         let session = client.json(&api::GetSession {})?;
         let name = self.organiser.as_deref().or(session["organiser"].as_str());
         let name = name.unwrap_or_default();
@@ -112,7 +112,7 @@ impl Owner {
     }
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Verb) -> Result<Output> {
     match verb {
         Verb::Show(owner) => render(&client.send(&api::GetProfile { query: owner.query() })?),
         Verb::Set(changes) => set(client, *changes),
@@ -133,7 +133,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     }
 }
 
-fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
+fn set(client: &Client, changes: Changes) -> Result<Output> {
     let before = client.send(&api::GetProfile { query: changes.owner.query() })?;
     let mut profile = before.clone();
     let language = requests::language("--language", &changes.language)?;
@@ -172,7 +172,7 @@ fn set(client: &Client, changes: Changes) -> anyhow::Result<Output> {
 }
 
 /// Reads a text file. An empty name clears the text.
-fn legal_text(file: &str) -> anyhow::Result<String> {
+fn legal_text(file: &str) -> Result<String> {
     if file.is_empty() {
         return Ok(String::new());
     }
@@ -180,7 +180,7 @@ fn legal_text(file: &str) -> anyhow::Result<String> {
         .with_context(|| format!("cannot read the file {file}"))
 }
 
-fn render(profile: &Profile) -> anyhow::Result<Output> {
+fn render(profile: &Profile) -> Result<Output> {
     if *profile == Profile::default() {
         return Output::new(profile, "no profile".into());
     }
@@ -214,7 +214,7 @@ fn render(profile: &Profile) -> anyhow::Result<Output> {
     Output::new(profile, table.trim_fmt())
 }
 
-fn render_languages(languages: &OfferedLanguages) -> anyhow::Result<Output> {
+fn render_languages(languages: &OfferedLanguages) -> Result<Output> {
     let mut table = tables::new_table(&["tag", "language", "offered"]);
     for language in &languages.available {
         let state = match languages.offered.iter().position(|tag| *tag == language.tag) {

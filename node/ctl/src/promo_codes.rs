@@ -4,7 +4,7 @@ use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow, ensure};
+use anyhow::{Context as _, Result, anyhow, ensure};
 use clap::Subcommand;
 use onsale_api::promo_codes::{FILE_BYTES_MAX, read_file};
 use onsale_api::reports::Format;
@@ -24,7 +24,7 @@ pub enum Codes {
         /// Event ID or unique name.
         event: u64,
         #[command(flatten)]
-        ask: GenerateCodes,
+        request: GenerateCodes,
     },
     /// Import codes for a rule or ticket type from a spreadsheet.
     Import {
@@ -33,7 +33,7 @@ pub enum Codes {
         /// CSV or XLSX file.
         file: PathBuf,
         #[command(flatten)]
-        ask: ImportCodes,
+        request: ImportCodes,
     },
     /// List the codes with their uses, orders and discounts.
     List {
@@ -48,7 +48,7 @@ pub enum Codes {
         /// Event ID or unique name.
         event: u64,
         #[command(flatten)]
-        ask: RemoveCodes,
+        request: RemoveCodes,
     },
     /// Count the codes and limits of a rule or ticket type over a series, or over all of the organiser's events.
     ///
@@ -66,23 +66,23 @@ pub enum Codes {
     },
 }
 
-pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Codes) -> Result<Output> {
     match verb {
-        Codes::Generate { event, ask: request } => {
+        Codes::Generate { event, request } => {
             let added = client.send(&api::GenerateCodes { event_id: event, body: request })?;
             if added.uses_per_code.is_none() {
                 eprintln!("{}", describe_use_limit(&added));
             }
             Output::new(&added, added.codes.join("\n"))
         }
-        Codes::Import { event, file, ask: request } => import(client, event, &file, &request),
+        Codes::Import { event, file, request } => import(client, event, &file, &request),
         Codes::Share { event, request } => {
             show_shared(&client.send(&api::ShareCodes { event_id: event, body: request })?)
         }
         Codes::Shared { event } => show_shared(&client.send(&api::ListSharedCodes { event_id: event })?),
         Codes::List { event, out: None } => list(client, event),
         Codes::List { event, out: Some(file) } => export(client, event, &file),
-        Codes::Remove { event, ask: request } => {
+        Codes::Remove { event, request } => {
             let result = client.send(&api::RemoveCodes { event_id: event, body: request })?;
             let mut text = format!("codes removed: {}", result.removed);
             if !result.unknown.is_empty() {
@@ -93,7 +93,7 @@ pub fn run(client: &Client, verb: Codes) -> anyhow::Result<Output> {
     }
 }
 
-fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> anyhow::Result<Output> {
+fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> Result<Output> {
     let bytes = files::read_bytes(file, FILE_BYTES_MAX)?;
     read_file(&bytes, options).map_err(|problem| {
         let reason = problem.detail.replace("the option `", "`--").replace("--no_header", "--no-header");
@@ -112,7 +112,7 @@ fn import(client: &Client, event: u64, file: &Path, options: &ImportCodes) -> an
     Ok(Output::new(&result, text)?.unchanged_if(result.added == 0, "all these codes were added before"))
 }
 
-fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
+fn show_shared(shared: &SharedOffers) -> Result<Output> {
     let mut lines = Vec::new();
     for offer in &shared.offers {
         let name = offer.rule.as_deref().or(offer.ticket_type.as_deref()).unwrap_or_default();
@@ -134,9 +134,7 @@ fn show_shared(shared: &SharedOffers) -> anyhow::Result<Output> {
     if lines.is_empty() {
         lines.push("no shared codes".into());
     }
-    for warning in &shared.warnings {
-        eprintln!("warning: {warning}");
-    }
+    crate::terminal::warn(&shared.warnings);
     Output::new(shared, lines.join("\n"))
 }
 
@@ -147,7 +145,7 @@ fn describe_use_limit(added: &CodesAdded) -> String {
     }
 }
 
-fn list(client: &Client, event: u64) -> anyhow::Result<Output> {
+fn list(client: &Client, event: u64) -> Result<Output> {
     let lines =
         client.bytes(&api::ListCodes { event_id: event, query: FormatQuery { format: Some(Format::Ndjson) } })?;
     let codes: Vec<Value> = serde_json::Deserializer::from_slice(&lines).into_iter().collect::<Result<_, _>>()?;
@@ -155,7 +153,7 @@ fn list(client: &Client, event: u64) -> anyhow::Result<Output> {
     Ok(report(json!({ "codes": codes }), "", &[("codes", columns)]))
 }
 
-fn export(client: &Client, event: u64, file: &Path) -> anyhow::Result<Output> {
+fn export(client: &Client, event: u64, file: &Path) -> Result<Output> {
     let (name, extension) = (file.display(), file.extension().unwrap_or_default());
     let format = extension.to_string_lossy().to_lowercase();
     ensure!(

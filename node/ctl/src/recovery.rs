@@ -2,6 +2,7 @@
 
 use std::time::{Duration, Instant};
 
+use anyhow::Result;
 use onsale_api::recovery::{ContinueRecovery, LastRecovery, RecoveryKind, RecoveryReport, RecoveryStep};
 
 use crate::client::Client;
@@ -28,11 +29,11 @@ pub enum Verb {
     Acknowledge,
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Verb) -> Result<Output> {
     let last: LastRecovery = match verb {
         Verb::Show { wait: false } => client.send(&api::GetRecovery {})?,
         Verb::Show { wait: true } => await_end(client)?,
-        Verb::Continue { accept_data_loss } => resume(client, accept_data_loss)?,
+        Verb::Continue { accept_data_loss } => resume(client, ContinueRecovery { accept_data_loss })?,
         Verb::Acknowledge => {
             client.execute(&api::AcknowledgeRecovery {})?;
             return Ok(Output::done("the report is acknowledged"));
@@ -41,16 +42,16 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     Output::new(&last, describe(&last))
 }
 
-fn resume(client: &Client, accept_data_loss: bool) -> anyhow::Result<LastRecovery> {
-    client.send(&api::ResumeRecovery { body: ContinueRecovery { accept_data_loss } })?;
+fn resume(client: &Client, body: ContinueRecovery) -> Result<LastRecovery> {
+    client.send(&api::ResumeRecovery { body })?;
     await_end(client)
 }
 
 /// Lets a restore with `--review` finish, if one is waiting.
-pub(crate) fn end_review(client: &Client) -> anyhow::Result<()> {
+pub(crate) fn end_review(client: &Client) -> Result<()> {
     let LastRecovery { recovery } = client.send(&api::GetRecovery {})?;
     if recovery.is_some_and(|it| it.step == RecoveryStep::Reinstating && !it.kind.is_takeover()) {
-        resume(client, false)?;
+        resume(client, ContinueRecovery { accept_data_loss: false })?;
     }
     Ok(())
 }
@@ -65,7 +66,7 @@ pub(crate) fn await_report(client: &Client) -> String {
     }
 }
 
-fn await_end(client: &Client) -> anyhow::Result<LastRecovery> {
+fn await_end(client: &Client) -> Result<LastRecovery> {
     let deadline = Instant::now() + WATCH_TIMEOUT;
     loop {
         let last = client.send(&api::GetRecovery {})?;

@@ -8,22 +8,21 @@
 
 mod recorded;
 
-use std::collections::BTreeSet;
 use std::path::PathBuf;
 use std::time::Duration;
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_api::gap::{Gap, Line};
 use onsale_api::operation::ClientOperation;
 use onsale_api::problem::Problem;
 use onsale_api::requests::{Acknowledged, Reinstate, ReinstatedSeats};
 use onsale_api::responses::Reinstated;
+use onsale_api::sets::set_of;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-use super::{Output, files};
-use crate::api;
 use crate::client::Client;
+use crate::{Output, api, files};
 
 /// The attempts per request, enough to outlast a leader election or the move of an event.
 const ATTEMPTS: u32 = 120;
@@ -85,15 +84,13 @@ struct Remark {
     not_kept: Vec<String>,
 }
 
-pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, args: &Args, json: bool) -> Result<Output> {
     anyhow::ensure!(
         !client.has_idempotency_key(),
-        "--idempotency-key covers one change, but this command makes several. Omit it: the \
-         command is safe to repeat"
+        "--idempotency-key covers one change, but this command makes several. Omit it: the command is safe to repeat"
     );
     let gap: Gap = files::read_json(&args.gap)?;
-    let channels = gap.channels.into_iter();
-    let mut lines: Vec<Line> = channels.flat_map(|channel| channel.lines).collect();
+    let mut lines: Vec<Line> = gap.channels.into_iter().flat_map(|channel| channel.lines).collect();
     // Lines that free seats come first. Orders follow in their original order, so that they get the same numbers.
     lines.sort_by_key(|line| {
         let stage = line.request.acknowledged.min(Acknowledged::Confirmed);
@@ -114,8 +111,7 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
         let result = enter(client, &line).and_then(|outcome| record(client, &line, outcome, &mut report));
         result.with_context(|| {
             format!(
-                "stopped after {count} lines, so the seats of the other lines may be on \
-                 sale. Run the command again"
+                "stopped after {count} lines, so the seats of the other lines may be on sale. Run the command again"
             )
         })?;
     }
@@ -148,9 +144,9 @@ pub fn run(client: &Client, args: &Args, json: bool) -> anyhow::Result<Output> {
 }
 
 /// Pauses the events in which a lost order has places that could not be blocked.
-fn pause_unprotected(client: &Client, report: &mut Report) -> anyhow::Result<()> {
+fn pause_unprotected(client: &Client, report: &mut Report) -> Result<()> {
     let unprotected = report.unfit.iter().filter(|it| !it.not_kept.is_empty());
-    for event_id in BTreeSet::from_iter(unprotected.map(|it| it.event_id)) {
+    for event_id in set_of(unprotected.map(|it| it.event_id)) {
         // An event that is not on sale refuses this.
         if send(client, &api::PauseSale { event_id })?.is_ok() {
             report.paused_events.push(event_id);
@@ -163,7 +159,7 @@ fn pause_unprotected(client: &Client, report: &mut Report) -> anyhow::Result<()>
 type Outcome = Result<Reinstated, String>;
 
 /// Enters a line as a purchase, a cancellation or a release.
-fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
+fn enter(client: &Client, line: &Line) -> Result<Outcome> {
     match &line.by_hand {
         Some(reason) => Ok(Err(format!("needs manual action: {reason}"))),
         None => send(client, &api::ReinstateOrder { event_id: line.event_id, body: line.request.clone() }),
@@ -171,7 +167,7 @@ fn enter(client: &Client, line: &Line) -> anyhow::Result<Outcome> {
 }
 
 /// Adds an outcome to the report, and blocks the seats of a conflicting order.
-fn record(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> anyhow::Result<()> {
+fn record(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -> Result<()> {
     let is_confirmed = line.request.acknowledged == Acknowledged::Confirmed;
     let sold = line.request.seats.iter().filter(|_| is_confirmed);
     let last = |run: &ReinstatedSeats| (u64::from(run.first) + u64::from(run.count)).saturating_sub(1);
@@ -207,7 +203,7 @@ fn record(client: &Client, line: &Line, outcome: Outcome, report: &mut Report) -
 }
 
 /// Blocks the seats of a confirmed order, because its buyer has tickets for them.
-fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
+fn block_seats(client: &Client, line: &Line) -> Result<Reinstated> {
     if line.request.acknowledged != Acknowledged::Confirmed {
         return Ok(Reinstated::default());
     }
@@ -235,7 +231,7 @@ fn block_seats(client: &Client, line: &Line) -> anyhow::Result<Reinstated> {
 fn send<O: ClientOperation<Response: DeserializeOwned>>(
     client: &Client,
     operation: &O,
-) -> anyhow::Result<Result<O::Response, String>> {
+) -> Result<Result<O::Response, String>> {
     let mut attempts = 1..ATTEMPTS;
     loop {
         let error = match client.send(operation) {
@@ -282,8 +278,7 @@ impl Report {
                 &format!("{} other changes: scans, names, payments, transfers or seating plans\n", self.other_changes);
         }
         if self.repeat_erasures {
-            text += "these orders restore personal data: repeat the erasures made since the \
-                 restore\n";
+            text += "these orders restore personal data: repeat the erasures made since the restore\n";
         }
         if self.untried > 0 {
             text += &format!("{} lines have no recording, so a dry run cannot test them\n", self.untried);

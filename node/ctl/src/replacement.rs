@@ -6,9 +6,8 @@ use std::time::{Duration, Instant};
 use onsale_api::requests::Replace;
 use onsale_api::responses::{GroupList, GroupView};
 
-use super::Output;
-use crate::api;
 use crate::client::Client;
+use crate::{Output, api};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// Snapshots of large sales take time. After this timeout the command exits, but the replacement continues.
@@ -24,10 +23,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
             return Err(error);
         }
     }
-    eprintln!(
-        "the cluster has accepted the new data directory of node {node}. Waiting for its \
-         groups:"
-    );
+    eprintln!("the cluster has accepted the new data directory of node {node}. Waiting for its groups:");
     let started = Instant::now();
     let mut pending: BTreeSet<u32> = BTreeSet::new();
     loop {
@@ -40,11 +36,9 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
             return Ok(Output::done(&format!("node {node} has rejoined all its groups")));
         }
         if started.elapsed() > WATCH_TIMEOUT {
-            let behind: Vec<String> = behind.iter().map(u32::to_string).collect();
             anyhow::bail!(
-                "node {node} is still catching up in groups {}. Repeat the command to see \
-                 its progress",
-                behind.join(", ")
+                "node {node} is still catching up in groups {}. Repeat the command to see its progress",
+                crate::tables::joined(behind.iter(), ", ")
             );
         }
         pending = behind;
@@ -55,8 +49,7 @@ pub fn replace(client: &Client, node: u64, at: Option<String>) -> anyhow::Result
 /// Returns the groups that the node belongs to but does not vote in yet.
 fn pending_groups(groups: &GroupList, node: u64) -> BTreeSet<u32> {
     let votes = |group: &GroupView| {
-        let mut members = group.members.iter();
-        members.any(|member| {
+        group.members.iter().any(|member| {
             let is_voter = ["leader", "follower", "candidate"].contains(&member.state.as_str());
             member.node_id == node && is_voter
         })

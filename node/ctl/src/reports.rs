@@ -89,6 +89,11 @@ pub fn report(json: Value, lines: &str, tables: &[(&str, &str)]) -> Output {
     Output { table: parts.join("\n"), json, unchanged: None }
 }
 
+/// Returns the items of an array. Any other value has none.
+pub fn rows(list: &Value) -> impl Iterator<Item = &Value> {
+    list.as_array().into_iter().flatten()
+}
+
 /// Returns the heading for a field of the API.
 fn title(field: &str) -> String {
     let standard = match field {

@@ -4,18 +4,19 @@ use std::fmt::Write as _;
 use std::path::Path;
 use std::time::Duration;
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use onsale_api::revision::{CategoryPrice, NewCapacity, RevisePlan, Revised, SectionChoice};
 use onsale_proto::channel::v1::SeatMap;
 
 use crate::args::Revise;
 use crate::client::Client;
+use crate::reports::rows;
 use crate::{Output, api, plans, tables, terminal};
 
 /// How long a node may take to read and replicate a large plan.
 const TIMEOUT: Duration = Duration::from_secs(120);
 
-pub(crate) fn revise(client: &Client, args: Revise) -> anyhow::Result<Output> {
+pub(crate) fn revise(client: &Client, args: Revise) -> Result<Output> {
     let mut request = RevisePlan {
         match_ids: args.match_ids,
         renames: args.rename.into_iter().collect(),
@@ -39,14 +40,14 @@ pub(crate) fn set_capacity(
     section: String,
     capacity: u32,
     preview: bool,
-) -> anyhow::Result<Output> {
+) -> Result<Output> {
     let section = SectionChoice::Name(section);
     let request = RevisePlan { capacities: vec![NewCapacity { section, capacity }], preview, ..RevisePlan::default() };
     send(client, event, request)
 }
 
 /// Returns whether an event sells exactly the places of a map. Their indices may differ after a revision.
-pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::Result<bool> {
+pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> Result<bool> {
     let request = RevisePlan {
         plan: Some(serde_json::from_slice(&onsale_plan::write(map))?),
         preview: true,
@@ -56,16 +57,15 @@ pub(crate) fn has_places(client: &Client, event: u64, map: &SeatMap) -> anyhow::
 }
 
 /// Returns whether a plan's file blocks seats that the event has on sale.
-pub(crate) fn blocks_more(client: &Client, event: u64, file: &Path) -> anyhow::Result<bool> {
+pub(crate) fn blocks_more(client: &Client, event: u64, file: &Path) -> Result<bool> {
     let plan = Some(serde_json::from_slice(&plans::read(file)?)?);
     Ok(post(client, event, RevisePlan { plan, preview: true, ..RevisePlan::default() })?.newly_blocked > 0)
 }
 
 /// Finds a saved hall by its ID or unique name.
-pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
+pub(crate) fn hall_id(client: &Client, text: &str) -> Result<String> {
     let list = client.json(&api::ListHalls { query: Default::default() })?;
-    let halls = list["halls"].as_array().into_iter().flatten();
-    let halls = Vec::from_iter(halls.filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
+    let halls = Vec::from_iter(rows(&list["halls"]).filter_map(|it| it["hall_id"].as_str().zip(it["name"].as_str())));
     let mut found = halls.iter().filter(|(id, name)| *id == text || onsale_units::text::same_in_order(name, text));
     let only = found.next().filter(|_| found.next().is_none());
     only.map(|(id, _)| (*id).to_owned()).with_context(|| {
@@ -74,11 +74,11 @@ pub(crate) fn hall_id(client: &Client, text: &str) -> anyhow::Result<String> {
     })
 }
 
-fn post(client: &Client, event: u64, request: RevisePlan) -> anyhow::Result<Revised> {
+fn post(client: &Client, event: u64, request: RevisePlan) -> Result<Revised> {
     client.with_timeout(TIMEOUT).send(&api::RevisePlan { event_id: event, body: request })
 }
 
-fn send(client: &Client, event: u64, request: RevisePlan) -> anyhow::Result<Output> {
+fn send(client: &Client, event: u64, request: RevisePlan) -> Result<Output> {
     let revised = post(client, event, request)?;
     terminal::warn(&revised.warnings);
     let mut text = String::new();

@@ -12,17 +12,16 @@ use std::process::{Command, Stdio};
 use std::thread::sleep;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, anyhow, bail, ensure};
+use anyhow::{Context as _, Result, anyhow, bail, ensure};
 use clap::value_parser;
 use health::{Health, Node, Version};
 use onsale_map::level;
 
 use self::alerts::Alerts;
 use self::lock::Lock;
-use super::Output;
-use crate::api;
 use crate::client::Client;
 use crate::top::poll::Poller;
+use crate::{Output, api};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(500);
 /// A problem that ends within this time, such as a leader change, does not stop the rollout.
@@ -67,15 +66,14 @@ struct Runner {
     done: Vec<Node>,
 }
 
-pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
+pub fn run(client: &Client, args: Rollout) -> Result<Output> {
     let lock = if served_level(client)? >= u64::from(level::ROLLOUT_LOCKS) {
         Some(Lock::take(client)?)
     } else {
         eprintln!("This cluster has no lock for rollouts until its upgrade is finished. Run only one at a time.");
         None
     };
-    let alerts = args.prometheus.as_deref();
-    let alerts = alerts.map(|url| Alerts::new(url, &args.ignore_alert));
+    let alerts = args.prometheus.as_deref().map(|url| Alerts::new(url, &args.ignore_alert));
     let mut runner =
         Runner { alerts: alerts.transpose()?, poller: Poller::new(client, Vec::new()), lock, args, done: Vec::new() };
     let mut remaining = runner.plan()?;
@@ -105,7 +103,7 @@ pub fn run(client: &Client, args: Rollout) -> anyhow::Result<Output> {
 }
 
 /// Asks for nothing but the level, because an older release lacks other routes and fields.
-fn served_level(client: &Client) -> anyhow::Result<u64> {
+fn served_level(client: &Client) -> Result<u64> {
     let nodes = client.json(&api::ListNodes {})?;
     let log_level = nodes["log_level"].as_u64().unwrap_or(0);
     ensure!(
@@ -120,7 +118,7 @@ fn served_level(client: &Client) -> anyhow::Result<u64> {
 }
 
 impl Runner {
-    fn poll(&mut self) -> anyhow::Result<Health> {
+    fn poll(&mut self) -> Result<Health> {
         let mut health = Health::from_sample(&self.poller.poll()?);
         if let Some(alerts) = &self.alerts {
             health.problems.extend(alerts.firing()?);
@@ -129,7 +127,7 @@ impl Runner {
     }
 
     /// Returns the nodes to restart, or why the rollout cannot work.
-    fn plan(&mut self) -> anyhow::Result<BTreeSet<u64>> {
+    fn plan(&mut self) -> Result<BTreeSet<u64>> {
         // Wait for missing versions. Otherwise one slow response would cause an unnecessary restart.
         let until = Instant::now() + GRACE;
         let mut health = self.poll()?;
@@ -154,7 +152,7 @@ impl Runner {
     }
 
     /// Restarts one of the remaining nodes, and returns its ID.
-    fn step(&mut self, remaining: &BTreeSet<u64>) -> anyhow::Result<u64> {
+    fn step(&mut self, remaining: &BTreeSet<u64>) -> Result<u64> {
         let interrupt = self.args.interrupt;
         let node = self.wait(GRACE, |health| health.next_to_restart(remaining, interrupt).cloned())?;
         self.lock.as_ref().map_or(Ok(()), Lock::renew)?;
@@ -177,7 +175,7 @@ impl Runner {
     }
 
     /// Checks that the cluster stays healthy for `--watch-s`.
-    fn watch(&mut self) -> anyhow::Result<()> {
+    fn watch(&mut self) -> Result<()> {
         let until = Instant::now() + Duration::from_secs(self.args.watch_s);
         let done = self.done.clone();
         loop {
@@ -190,7 +188,7 @@ impl Runner {
     }
 
     /// Polls until `check` succeeds, or returns its last error after the timeout.
-    fn wait<T>(&mut self, timeout: Duration, check: impl Fn(&Health) -> anyhow::Result<T>) -> anyhow::Result<T> {
+    fn wait<T>(&mut self, timeout: Duration, check: impl Fn(&Health) -> Result<T>) -> Result<T> {
         let until = Instant::now() + timeout;
         loop {
             let is_last = Instant::now() >= until;
@@ -201,7 +199,7 @@ impl Runner {
         }
     }
 
-    fn restart(&self, node: &Node) -> anyhow::Result<()> {
+    fn restart(&self, node: &Node) -> Result<()> {
         // The host comes from the cluster, so it is never part of the command's text.
         let status = Command::new("sh")
             .args(["-c", &self.args.run])

@@ -1,10 +1,9 @@
 //! `onsale ctl safety`: lists the unsafe settings, and fixes them.
 
-use std::collections::BTreeSet;
-
 use anyhow::{Context as _, ensure};
 use clap::Subcommand;
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
+use onsale_api::sets::set_of;
 
 use crate::client::Client;
 use crate::{Output, api, tables};
@@ -31,7 +30,7 @@ pub fn run(client: &Client, verb: Option<Safety>) -> anyhow::Result<Output> {
     let Some(Safety::Fix { kind, event, subject }) = verb else {
         return show(settings, unread);
     };
-    let kinds = BTreeSet::from_iter(settings.iter().map(|it| it.kind.clone()));
+    let kinds = set_of(settings.iter().map(|it| it.kind.clone()));
     settings.retain(|it| {
         it.kind.eq_ignore_ascii_case(&kind.replace('-', "_"))
             && event.is_none_or(|id| it.event_id == Some(id))

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::path::PathBuf;
 
-use anyhow::bail;
+use anyhow::{Result, bail};
 use clap::Subcommand;
 use onsale_api::responses::{EventEntry, EventList};
 use onsale_api::series::PerformanceOutcome::{Changed, Created, Failed, Pending, Skipped, Unchanged};
@@ -98,7 +98,7 @@ pub struct SetSeries {
 
 impl SetSeries {
     /// Naming a performance looks like selecting it, so a change that is hard to undo must say which it means.
-    fn check_selection(&self) -> anyhow::Result<()> {
+    fn check_selection(&self) -> Result<()> {
         let PerformanceFilter { events, from, until, weekdays, times } = &self.only;
         let has_filter =
             events.is_some() || from.is_some() || until.is_some() || !weekdays.is_empty() || !times.is_empty();
@@ -114,7 +114,7 @@ impl SetSeries {
     }
 }
 
-pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Series, json: bool) -> Result<Output> {
     let find = |text: &str| event_names::find_in_series(&event_names::list(client, text)?, text);
     match verb {
         Series::List => list(client),
@@ -135,7 +135,7 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
             let query = api::AddDatesQuery { inherit: (copy_overrides && !inherit).then_some(false) };
             let add = api::AddSeriesDates { event_id: find(&performance)?, query, body: *rule };
             if add.body.dry_run {
-                return Ok(show(&client.send(&add)?)?.unchanged_if(true, "this was a dry run"));
+                return Ok(show(&client.send(&add)?)?.unchanged("this was a dry run"));
             }
             send_until_done(|| client.send(&add), json)
         }
@@ -157,13 +157,13 @@ pub fn run(client: &Client, verb: Series, json: bool) -> anyhow::Result<Output> 
     }
 }
 
-pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> anyhow::Result<Output> {
+pub(crate) fn copy(client: &Client, event: u64, copy: &CopyEvent) -> Result<Output> {
     let copied = client.send(&api::CopyEvent { event_id: event, body: copy.clone() })?;
     terminal::warn(&copied.warnings);
     Output::new(&copied, format!("event {} was created as a draft", copied.event_id))
 }
 
-fn details(client: &Client, event_id: u64, edit: EditDetails, json: bool) -> anyhow::Result<Output> {
+fn details(client: &Client, event_id: u64, edit: EditDetails, json: bool) -> Result<Output> {
     let mut series = client.send(&api::GetSeriesDetails { event_id })?;
     let sets_text = [&edit.name, &edit.venue, &edit.address].iter().any(|it| it.is_some());
     if !sets_text && edit.listing_of.is_none() && edit.reset.is_empty() {
@@ -194,7 +194,7 @@ fn details(client: &Client, event_id: u64, edit: EditDetails, json: bool) -> any
 }
 
 /// Repeats a request for as long as it makes progress. Fails unless every performance is done in the end.
-fn send_until_done(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) -> anyhow::Result<Output> {
+fn send_until_done(send: impl Fn() -> Result<SeriesResult>, json: bool) -> Result<Output> {
     let unfinished = |result: &SeriesResult| {
         let outcomes = result.performances.iter().map(|row| &row.outcome);
         outcomes.filter(|it| matches!(it, Failed | Pending)).count()
@@ -223,13 +223,12 @@ fn send_until_done(send: impl Fn() -> anyhow::Result<SeriesResult>, json: bool) 
         crate::print(output, json)?;
         bail!("nothing was changed, because every selected performance was skipped. See the notes");
     }
-    let mut rows = result.performances.iter();
-    let is_changed = rows.any(|row| matches!(row.outcome, Created | Changed));
+    let is_changed = result.performances.iter().any(|row| matches!(row.outcome, Created | Changed));
     let reason = "there is nothing left to do for these performances";
     Ok(output.unchanged_if(!is_changed, reason))
 }
 
-fn show(result: &SeriesResult) -> anyhow::Result<Output> {
+fn show(result: &SeriesResult) -> Result<Output> {
     terminal::warn(&result.warnings);
     let mut table = tables::new_table(&["event", "starts at", "outcome", "notes"]);
     for row in &result.performances {
@@ -244,7 +243,7 @@ fn show(result: &SeriesResult) -> anyhow::Result<Output> {
     Output::new(result, text)
 }
 
-fn list(client: &Client) -> anyhow::Result<Output> {
+fn list(client: &Client) -> Result<Output> {
     let mut events = client.send(&api::list_events())?.events;
     events.sort_by_key(start_ms);
     let mut all = BTreeMap::<u64, Vec<EventEntry>>::new();

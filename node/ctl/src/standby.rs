@@ -10,9 +10,8 @@ use anyhow::bail;
 use onsale_api::requests::TakeOver;
 use onsale_api::responses::{GroupList, GroupView, NodeList, Standby, TakenOver};
 
-use super::{Output, tables};
-use crate::api;
 use crate::client::Client;
+use crate::{Output, api, tables};
 
 const POLL_INTERVAL: Duration = Duration::from_millis(250);
 /// How long the command waits for a takeover. The takeover itself continues afterwards.
@@ -53,34 +52,24 @@ pub enum Verb {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
-        Verb::Show => {
-            let standby = client.send(&api::GetStandby { query: Default::default() })?;
-            Output::new(&standby, table(&standby))
-        }
+        Verb::Show => Output::rendered(&client.send(&api::GetStandby { query: Default::default() })?, table),
         Verb::Add { node } => {
             client.execute(&api::MakeStandby { node_id: node })?;
-            let text = format!(
-                "node {node} is now a standby. Follow its progress with `onsale ctl standby \
-                 show`"
-            );
+            let text = format!("node {node} is now a standby. Follow its progress with `onsale ctl standby show`");
             Ok(Output::done(&text))
         }
         // Without `--lose-since`, a forced takeover only shows what would be lost.
         Verb::TakeOver { site, force: true, lose_since: None, .. } => {
             let standby = client.send(&api::GetStandby { query: api::SiteQuery { site: Some(site.clone()) } })?;
             if standby.nodes.is_empty() {
-                bail!(
-                    "site {site:?} has no standby nodes. List sites with `onsale ctl nodes \
-                     list`"
-                );
+                bail!("site {site:?} has no standby nodes. List sites with `onsale ctl nodes list`");
             }
             let since = &standby.complete_until;
             // The table is printed separately, because an error message is limited to one line.
             eprintln!("{}", table(&standby));
             if standby.endangered_events.is_none() {
                 eprintln!(
-                    "A replica is still applying its log, so it is not yet known whether an \
-                     event would be lost."
+                    "A replica is still applying its log, so it is not yet known whether an event would be lost."
                 );
             }
             let remedy =
@@ -127,16 +116,12 @@ fn take_over(client: &Client, body: TakeOver) -> anyhow::Result<Output> {
 pub(crate) fn affected_events(takeover: &TakenOver) -> Vec<String> {
     let mut lines = Vec::new();
     for event in &takeover.relisted_events {
-        lines.push(format!(
-            "Event {event} has lost its name and organiser. Set them with `onsale ctl \
-             events change`."
-        ));
+        lines.push(format!("Event {event} has lost its name and organiser. Set them with `onsale ctl events change`."));
     }
     for event in &takeover.lost_events {
         lines.push(format!(
             "Event {event} is not in any group. If it was just created, delete it and \
-             create it again. If it was being moved, its orders are only in the old data \
-             directories and the backup."
+             create it again. If it was being moved, its orders are only in the old data directories and the backup."
         ));
     }
     lines
@@ -150,8 +135,7 @@ fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
         nodes.retain(|node| node.site == site);
         let is_on_site = |id: &u64| nodes.iter().any(|node| node.node_id == *id);
         let has_switched = |group: &&GroupView| {
-            let mut members = group.members.iter();
-            members.any(|member| member.state == "leader" && is_on_site(&member.node_id))
+            group.members.iter().any(|member| member.state == "leader" && is_on_site(&member.node_id))
                 && group.voters.iter().all(is_on_site)
         };
         let GroupList { groups, .. } = client.send(&api::ListGroups { query: Default::default() })?;
@@ -160,8 +144,7 @@ fn watch(client: &Client, site: &str) -> anyhow::Result<usize> {
         };
         if started.elapsed() > WATCH_TIMEOUT {
             bail!(
-                "group {} has not switched over yet. Keep both sites running and repeat the \
-                 command",
+                "group {} has not switched over yet. Keep both sites running and repeat the command",
                 behind.group_id
             );
         }

@@ -34,6 +34,10 @@ pub(crate) fn pluralise(count: impl std::fmt::Display, noun: &str) -> String {
     format!("{count} {noun}{ending}")
 }
 
+pub(crate) fn joined(items: impl IntoIterator<Item: ToString>, separator: &str) -> String {
+    Vec::from_iter(items.into_iter().map(|it| it.to_string())).join(separator)
+}
+
 pub fn events(list: &EventList, catalogue: &Catalogue) -> String {
     let mut headings = vec!["event", "name", "venue", "starts at", "state", "group", "leader"];
     if list.events.iter().any(|entry| entry.series_id.is_some()) {
@@ -220,12 +224,8 @@ fn redundancy(list: &NodeList) -> String {
     if list.underreplicated_groups.is_empty() {
         return String::new();
     }
-    let groups = Vec::from_iter(list.underreplicated_groups.iter().map(u32::to_string));
-    format!(
-        "\nRedundancy is reduced in groups {}. Bring unreachable nodes back, or join and \
-         promote others.",
-        groups.join(", ")
-    )
+    let groups = joined(&list.underreplicated_groups, ", ");
+    format!("\nRedundancy is reduced in groups {groups}. Bring unreachable nodes back, or join and promote others.")
 }
 
 /// Describes the effect of losing a zone, if any active node has one.
@@ -236,9 +236,8 @@ fn zones(list: &NodeList) -> String {
     }
     let mut text = String::new();
     for FatalZone { site, zone, groups } in &list.fatal_zones {
-        let groups: Vec<String> = groups.iter().map(u32::to_string).collect();
         let name = format!("{site}/{zone}");
-        let (name, groups) = (name.trim_start_matches('/'), groups.join(", "));
+        let (name, groups) = (name.trim_start_matches('/'), joined(groups, ", "));
         text += &format!("\nWithout zone {name} these groups have no majority: {groups}.");
     }
     if text.is_empty() {
@@ -300,8 +299,7 @@ pub fn groups(list: &GroupList) -> String {
     for group in &list.groups {
         let head = [group.group_id.to_string(), group.sales.to_string(), number(group.leader), group.term.to_string()];
         if group.members.is_empty() {
-            let replicas: Vec<String> = group.replicas.iter().map(u64::to_string).collect();
-            let tail = [replicas.join(","), "no response".to_owned()];
+            let tail = [joined(&group.replicas, ","), "no response".to_owned()];
             table.add_row(head.iter().chain(&tail).cloned());
         }
         for (position, member) in group.members.iter().enumerate() {
@@ -323,13 +321,12 @@ pub fn groups(list: &GroupList) -> String {
         }
     }
     align_right(&mut table, &[0, 1, 2, 3, 4, 6, 7, 8, 9]);
-    let silent: Vec<String> = list.silent_nodes.iter().map(u64::to_string).collect();
     let mut text = table.to_string();
     for group in list.groups.iter().filter(|group| group.members_changing) {
         text += &format!("\ngroup {}: its members are changing", group.group_id);
     }
-    if !silent.is_empty() {
-        text += &format!("\nno response from node {}", silent.join(", "));
+    if !list.silent_nodes.is_empty() {
+        text += &format!("\nno response from node {}", joined(&list.silent_nodes, ", "));
     }
     text
 }
@@ -367,16 +364,16 @@ pub fn plan(report: &Report) -> String {
     ];
     let mut text = key_values(&rows);
     for duplicate in &report.duplicates {
-        text.push_str(&format!("\nduplicate: {duplicate}"));
+        text += &format!("\nduplicate: {duplicate}");
     }
     for renamed in &report.renamed {
-        text.push_str(&format!("\nrenamed: {} from {:?} to {:?}", renamed.place, renamed.from, renamed.to));
+        text += &format!("\nrenamed: {} from {:?} to {:?}", renamed.place, renamed.from, renamed.to);
     }
     for warning in &report.warnings {
-        text.push_str(&format!("\nwarning: {warning}"));
+        text += &format!("\nwarning: {warning}");
     }
     if report.warnings_left_out > 0 {
-        text.push_str(&format!("\nand {} more warnings", report.warnings_left_out));
+        text += &format!("\nand {} more warnings", report.warnings_left_out);
     }
     text
 }
@@ -488,16 +485,10 @@ pub(crate) fn number(value: Option<u64>) -> String {
 fn paged(table: Table, next_page: Option<&str>, events_missing: usize, events_elsewhere: usize) -> String {
     let mut text = table.to_string();
     if events_missing > 0 {
-        text += &format!(
-            "\nincomplete: the index is behind for {events_missing} or more events. Try \
-             again later"
-        );
+        text += &format!("\nincomplete: the index is behind for {events_missing} or more events. Try again later");
     }
     if events_elsewhere > 0 {
-        text += &format!(
-            "\nincomplete: {events_elsewhere} events are on other nodes. Query those nodes \
-             with --url"
-        );
+        text += &format!("\nincomplete: {events_elsewhere} events are on other nodes. Query those nodes with --url");
     }
     if let Some(page) = next_page {
         text += &format!("\nmore: --page {page}");

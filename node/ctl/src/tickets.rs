@@ -3,10 +3,9 @@
 use onsale_api::requests::TicketCode;
 use onsale_api::responses::TicketCheck;
 
-use super::Output;
-use super::args::Tickets;
-use crate::api;
+use crate::args::Tickets;
 use crate::client::Client;
+use crate::{Output, api};
 
 pub fn run(client: &Client, verb: Tickets, as_json: bool) -> anyhow::Result<Output> {
     match verb {

@@ -19,8 +19,8 @@ use crossterm::terminal::{self, Clear, ClearType, DisableLineWrap, EnableLineWra
 
 use self::dashboard::Dashboard;
 use self::poll::{EVENTS_MAX, Poller, Sample};
-use super::Output;
-use super::client::Client;
+use crate::Output;
+use crate::client::Client;
 
 /// Arguments of the command.
 #[derive(clap::Args, Debug)]

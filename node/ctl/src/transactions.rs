@@ -26,10 +26,7 @@ pub enum Verb {
 
 pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     match verb {
-        Verb::List => {
-            let list = client.send(&api::ListTransactions {})?;
-            Output::new(&list, describe(&list))
-        }
+        Verb::List => Output::rendered(&client.send(&api::ListTransactions {})?, describe),
         Verb::Resolve { actor } => {
             let started = resolve(client, actor)?;
             let actors = tables::pluralise(started.actors, "actor");

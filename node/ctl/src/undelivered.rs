@@ -1,5 +1,6 @@
 //! `onsale ctl notifications show`, `resend` and `dismiss`: lists and resolves messages that were not delivered.
 
+use anyhow::Result;
 use clap::Args;
 use onsale_api::requests::SelectMessages;
 use onsale_api::responses::Applied;
@@ -22,7 +23,7 @@ pub struct Messages {
     all: bool,
 }
 
-pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
+pub fn show(client: &Client, event: u64) -> Result<Output> {
     let progress = client.json(&api::GetDeliveryReport { event_id: event })?;
     let columns = "destination through waiting waiting_since failed last_trouble";
     let mut tables = vec![("destinations", columns)];
@@ -34,21 +35,21 @@ pub fn show(client: &Client, event: u64) -> anyhow::Result<Output> {
 }
 
 /// Resends or dismisses messages. `verb` is the route's last segment, and `outcome` is printed on success.
-pub fn resend(client: &Client, messages: Messages, to: Option<String>) -> anyhow::Result<Output> {
+pub fn resend(client: &Client, messages: Messages, to: Option<String>) -> Result<Output> {
     let Messages { event, destination, sequence, all } = messages;
     let body = SelectMessages { sequence, all, to };
     let applied = client.send(&api::ResendMessages { event_id: event, destination, body })?;
     describe(applied, event, sequence, "queued for delivery")
 }
 
-pub fn dismiss(client: &Client, messages: Messages) -> anyhow::Result<Output> {
+pub fn dismiss(client: &Client, messages: Messages) -> Result<Output> {
     let Messages { event, destination, sequence, all } = messages;
     let body = SelectMessages { sequence, all, to: None };
     let applied = client.send(&api::DismissMessages { event_id: event, destination, body })?;
     describe(applied, event, sequence, "dismissed")
 }
 
-fn describe(applied: Applied, event: u64, sequence: Option<u32>, outcome: &str) -> anyhow::Result<Output> {
+fn describe(applied: Applied, event: u64, sequence: Option<u32>, outcome: &str) -> Result<Output> {
     crate::terminal::warn(&applied.warnings);
     let subject = sequence.map_or("failed messages".into(), |it| format!("message {it}"));
     Output::new(&applied, format!("event {event}: {subject} {outcome}"))

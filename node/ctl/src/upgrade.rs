@@ -13,7 +13,7 @@ pub fn run(client: &Client, verb: Option<Upgrade>) -> anyhow::Result<Output> {
         None => client.send(&api::GetUpgrade {})?,
         Some(Upgrade::Finish { dry_run: true, .. }) => client.send(&api::PreviewUpgrade {})?,
         Some(Upgrade::Finish { without, .. }) => {
-            let without = (!without.is_empty()).then(|| Vec::from_iter(without.iter().map(u64::to_string)).join(","));
+            let without = (!without.is_empty()).then(|| tables::joined(without, ","));
             client.send(&api::FinishUpgrade { query: api::FinishQuery { without } })?
         }
     };

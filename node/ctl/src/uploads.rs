@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::Context as _;
+use anyhow::{Context as _, Result};
 use clap::Subcommand;
 use onsale_api::profile::OrganiserQuery;
 use onsale_api::uploads::{UploadList, UploadQuery, UploadSettings, UploadedPicture};
@@ -63,15 +63,14 @@ pub fn upload_id(text: &str) -> Result<String, &'static str> {
     is_id.then(|| text.to_owned()).ok_or("an upload ID has 32 hexadecimal digits. See `onsale ctl uploads list`")
 }
 
-pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Verb) -> Result<Output> {
     match verb {
         Verb::Add { file, organiser } => {
             let uploaded = add(client, &file, read(&file)?, organiser)?;
             Output::new(&uploaded, uploaded.upload_id.clone())
         }
         Verb::List { organiser } => {
-            let list = client.send(&api::ListUploads { query: OrganiserQuery { organiser } })?;
-            Output::new(&list, table(&list))
+            Output::rendered(&client.send(&api::ListUploads { query: OrganiserQuery { organiser } })?, table)
         }
         Verb::Download { id, file } => {
             let content = client.bytes(&api::DownloadUpload { upload_id: id })?;
@@ -89,7 +88,7 @@ pub fn run(client: &Client, verb: Verb) -> anyhow::Result<Output> {
     }
 }
 
-fn settings(client: &Client, change: UploadSettings) -> anyhow::Result<Output> {
+fn settings(client: &Client, change: UploadSettings) -> Result<Output> {
     let settings: UploadSettings = if change == UploadSettings::default() {
         client.send(&api::GetUploadSettings {})?
     } else {
@@ -110,18 +109,13 @@ fn settings(client: &Client, change: UploadSettings) -> anyhow::Result<Output> {
 }
 
 /// Reads a file that must be a picture.
-pub fn read(file: &Path) -> anyhow::Result<Vec<u8>> {
+pub fn read(file: &Path) -> Result<Vec<u8>> {
     let content = files::read_bytes(file, onsale_map::Uploads::FILE_BYTES_MAX)?;
     Picture::identify(&content).with_context(|| file.display().to_string())?;
     Ok(content)
 }
 
-pub fn add(
-    client: &Client,
-    file: &Path,
-    content: Vec<u8>,
-    organiser: Option<String>,
-) -> anyhow::Result<UploadedPicture> {
+pub fn add(client: &Client, file: &Path, content: Vec<u8>, organiser: Option<String>) -> Result<UploadedPicture> {
     let name = file.file_name().unwrap_or_default();
     let name = name.to_string_lossy().into_owned();
     client.send(&api::AddUpload { query: UploadQuery { organiser, name }, file: content.into() })

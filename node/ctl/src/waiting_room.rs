@@ -5,39 +5,33 @@
 //!
 //! `hold_ms` is the latency of holds above which admissions slow down.
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_api::requests::{
     Beacon, Ceiling, EnableQueue, MoveQueue, QueueOptions, QueueSettings, RemoveVisitor, Trust, TrustPurpose,
 };
-use onsale_api::responses::{self, Applied};
+use onsale_api::responses;
 
 use crate::args::{Enable, Queue, SetQueue};
 use crate::client::Client;
-use crate::{Output, api, tables};
+use crate::{Output, api, tables, terminal};
 
-pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
+pub fn run(client: &Client, verb: Queue) -> Result<Output> {
     match verb {
         Queue::Enable(args) => enable(client, args),
-        Queue::Show { event } => {
-            let queue = get_queue(client, event)?;
-            Output::new(&queue, tables::queue(&queue))
-        }
+        Queue::Show { event } => Output::rendered(&get_queue(client, event)?, tables::queue),
         Queue::Pause { event } => update_settings(client, event, |settings| settings.paused = true),
         Queue::Resume { event } => update_settings(client, event, |settings| settings.paused = false),
         Queue::Drain { event, undo } => update_settings(client, event, |settings| settings.closed = !undo),
         Queue::Set(set) => set_queue(client, set),
         Queue::Fair { event, off } => {
-            let is_same = get_queue(client, event)?.fair != off && !client.has_idempotency_key();
+            let is_same = get_queue(client, event)?.fair != off;
             let options = QueueOptions { fair: Some(!off), ..QueueOptions::default() };
-            Ok(set_options(client, event, options)?.unchanged_if(is_same, "the waiting room is already in this state"))
+            Ok(note_if_same(client, set_options(client, event, options)?, is_same))
         }
         Queue::HighDemand { event, off } => {
-            let was_on = get_queue(client, event)?.high_demand;
-            let turns_on = !off;
-            // With an idempotency key, this may be a retry whose first attempt made the change.
-            let is_same = was_on == turns_on && !client.has_idempotency_key();
-            let options = QueueOptions { high_demand: Some(turns_on), ..QueueOptions::default() };
-            Ok(set_options(client, event, options)?.unchanged_if(is_same, "the waiting room is already in this state"))
+            let is_same = get_queue(client, event)?.high_demand != off;
+            let options = QueueOptions { high_demand: Some(!off), ..QueueOptions::default() };
+            Ok(note_if_same(client, set_options(client, event, options)?, is_same))
         }
         Queue::Message { event, text, language } => {
             let mut translations = get_queue(client, event)?.message;
@@ -51,24 +45,21 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
         }
         Queue::Move { event, lobby_at, opens_at } => {
             let times = describe_times(&lobby_at, &opens_at);
-            let mut moved = show_setting(
-                "times",
-                client.send(&api::RescheduleQueue { event_id: event, body: MoveQueue { lobby_at, opens_at } })?,
-            )?;
+            let reschedule = api::RescheduleQueue { event_id: event, body: MoveQueue { lobby_at, opens_at } };
+            let mut moved = Output::applied(&client.send(&reschedule)?, "waiting room times set")?;
             moved.table += &times;
             Ok(moved)
         }
         Queue::Beacon { event, beacon } => {
-            show_setting("beacon", client.send(&api::SetBeacon { event_id: event, body: Beacon { beacon } })?)
+            let set = api::SetBeacon { event_id: event, body: Beacon { beacon } };
+            Output::applied(&client.send(&set)?, "waiting room beacon set")
         }
         Queue::Remove { event, visitor, partner, reason } => {
             let removal = RemoveVisitor { visitor, partner_id: partner, reason };
-            let applied = client.send(&api::RemoveVisitor { event_id: event, body: removal })?;
-            Output::new(&applied, tables::applied(&applied, "visitor removed"))
+            Output::applied(&client.send(&api::RemoveVisitor { event_id: event, body: removal })?, "visitor removed")
         }
         Queue::WaitingList { event } => {
-            let list = client.send(&api::GetWaitingList { event_id: event })?;
-            Output::new(&list, tables::waiting_list(&list))
+            Output::rendered(&client.send(&api::GetWaitingList { event_id: event })?, tables::waiting_list)
         }
         Queue::Evidence { event, file } => {
             let bytes = evidence(client, event)?;
@@ -89,27 +80,21 @@ pub fn run(client: &Client, verb: Queue) -> anyhow::Result<Output> {
             client.execute(&api::SetTrust { event_id: event, body })?;
             Ok(Output::done(&format!("partner {partner}: {effect}")))
         }
-        Queue::Keys => {
-            let keys = client.send(&api::ListPassKeys {})?;
-            Output::new(&keys, tables::pass_keys(&keys))
-        }
-        Queue::RotateKey => {
-            let keys = client.send(&api::RotatePassKey {})?;
-            Output::new(&keys, tables::pass_keys(&keys))
-        }
+        Queue::Keys => Output::rendered(&client.send(&api::ListPassKeys {})?, tables::pass_keys),
+        Queue::RotateKey => Output::rendered(&client.send(&api::RotatePassKey {})?, tables::pass_keys),
     }
 }
 
 /// Downloads the signed evidence of an event's shuffle, byte for byte.
-pub fn evidence(client: &Client, event: u64) -> anyhow::Result<Vec<u8>> {
+pub fn evidence(client: &Client, event: u64) -> Result<Vec<u8>> {
     client.bytes(&api::GetQueueEvidence { event_id: event })
 }
 
-fn get_queue(client: &Client, event: u64) -> anyhow::Result<responses::Queue> {
+fn get_queue(client: &Client, event: u64) -> Result<responses::Queue> {
     client.send(&api::GetQueue { event_id: event })
 }
 
-fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
+fn enable(client: &Client, args: Enable) -> Result<Output> {
     let times = describe_times(&args.lobby_at, &args.opens_at);
     let body = EnableQueue {
         lobby_at: args.lobby_at,
@@ -125,7 +110,7 @@ fn enable(client: &Client, args: Enable) -> anyhow::Result<Output> {
         high_demand: args.high_demand,
     };
     let applied = client.send(&api::EnableQueue { event_id: args.event, body })?;
-    crate::terminal::warn(&applied.warnings);
+    terminal::warn(&applied.warnings);
     let text = tables::applied(&applied, "waiting room enabled") + &times;
     Output::new(&applied, text)
 }
@@ -136,7 +121,7 @@ fn describe_times(lobby_at: &str, opens_at: &str) -> String {
     format!("\nlobby opens at {lobby_at}\nsale starts at {opens_at}")
 }
 
-fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
+fn set_queue(client: &Client, set: SetQueue) -> Result<Output> {
     let SetQueue { event, per_minute, max_active, hold_ms, weights } = set;
     if per_minute.is_none() && max_active.is_none() && hold_ms.is_none() && weights.is_empty() {
         bail!("nothing was changed: specify at least one setting (see --help)");
@@ -149,10 +134,9 @@ fn set_queue(client: &Client, set: SetQueue) -> anyhow::Result<Output> {
     })
 }
 
-/// Reads the waiting room's settings, applies `edit`, and writes them back.
-fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSettings)) -> anyhow::Result<Output> {
-    let queue = get_queue(client, event)?;
-    let mut settings = QueueSettings {
+/// Returns the settings that leave a waiting room as it is.
+pub(crate) fn settings_of(queue: &responses::Queue) -> QueueSettings {
+    QueueSettings {
         paused: queue.paused,
         closed: queue.closed,
         per_minute: Some(Ceiling(queue.per_minute)),
@@ -160,26 +144,30 @@ fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSett
         hold_ms: queue.hold_ms,
         // An empty list keeps the lanes' current weights.
         weights: Vec::new(),
-    };
+    }
+}
+
+/// Reads the waiting room's settings, applies `edit`, and writes them back.
+fn update_settings(client: &Client, event: u64, edit: impl FnOnce(&mut QueueSettings)) -> Result<Output> {
+    let queue = get_queue(client, event)?;
+    let mut settings = settings_of(&queue);
     let before = settings.clone();
     edit(&mut settings);
     let applied = client.send(&api::SetQueue { event_id: event, body: settings.clone() })?;
-    crate::terminal::warn(&applied.warnings);
+    terminal::warn(&applied.warnings);
     // Repeating the current weights is no change either, so treat it like the empty list in `before`.
     let current_weights = queue.lanes.iter().map(|lane| &lane.rules.weight);
     if current_weights.eq(&settings.weights) {
         settings.weights.clear();
     }
-    let is_same = settings == before && !client.has_idempotency_key();
-    let output = Output::new(&applied, tables::applied(&applied, "waiting room updated"))?;
-    Ok(output.unchanged_if(is_same, "the waiting room is already in this state"))
+    Ok(note_if_same(client, Output::applied(&applied, "waiting room updated")?, settings == before))
 }
 
-fn set_options(client: &Client, event_id: u64, body: QueueOptions) -> anyhow::Result<Output> {
-    show_setting("options", client.send(&api::SetQueueOptions { event_id, body })?)
+fn set_options(client: &Client, event_id: u64, body: QueueOptions) -> Result<Output> {
+    Output::applied(&client.send(&api::SetQueueOptions { event_id, body })?, "waiting room options set")
 }
 
-fn show_setting(setting: &str, applied: Applied) -> anyhow::Result<Output> {
-    let outcome = format!("waiting room {setting} set");
-    Output::new(&applied, tables::applied(&applied, &outcome))
+fn note_if_same(client: &Client, output: Output, is_same: bool) -> Output {
+    // With an idempotency key, this may be a retry whose first attempt made the change.
+    output.unchanged_if(is_same && !client.has_idempotency_key(), "the waiting room is already in this state")
 }

@@ -11,6 +11,8 @@ use onsale_engine::privacy_search::verified_master_keys;
 use onsale_engine::routing::Router;
 use tokio::sync::Notify;
 
+use crate::task::spawn;
+
 /// How long a write waits for a new cluster to create its master key.
 const CREATION_TIMEOUT: Duration = Duration::from_secs(10);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -22,7 +24,7 @@ pub(crate) fn of_node(store: Store, config: &BackupConfig, router: Arc<dyn Route
         return store;
     }
     let keys = Arc::new(NodeKeys { router, encrypts: config.encrypt, wanted: Notify::new() });
-    tokio::spawn(Arc::clone(&keys).create_when_wanted());
+    spawn(Arc::clone(&keys).create_when_wanted());
     store.with_master_keys(keys)
 }
 

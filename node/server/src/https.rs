@@ -32,6 +32,7 @@ use self::sites::Sites;
 use self::store::{Certificate, Store};
 use crate::config::Config;
 use crate::config::https::Site;
+use crate::task::spawn;
 
 /// A domain that this node serves.
 #[derive(Debug)]
@@ -100,10 +101,10 @@ pub fn start(
         [("https.address", &https.address, Some(Arc::new(tls))), ("https.http_address", &https.http_address, None)]
     {
         let socket = tokio::net::TcpListener::from_std(bind(key, address)?)?;
-        tokio::spawn(listener::serve(socket, tls, Arc::clone(&sites), stopping.clone()));
+        spawn(listener::serve(socket, tls, Arc::clone(&sites), stopping.clone()));
     }
     for host in hosts.0.values() {
-        tokio::spawn(renewal::run(Arc::clone(host), Arc::clone(&acme), Arc::clone(admin)));
+        spawn(renewal::run(Arc::clone(host), Arc::clone(&acme), Arc::clone(admin)));
     }
     Ok(Some(console))
 }

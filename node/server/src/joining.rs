@@ -83,8 +83,7 @@ pub async fn join(config: &Config, address: &str, forward: &HttpForwarder, clust
 /// *inviter*) already runs a restored or recovered cluster, this node joins that one.
 pub(crate) async fn found_or_join(config: &Config, forward: &HttpForwarder, cluster: &Cluster) -> anyhow::Result<()> {
     while !cluster.has_joined() {
-        let mut founders = config.cluster.founders.iter();
-        if let Some(inviter) = founders.find(|founder| Some(founder.id) == cluster.inviter()) {
+        if let Some(inviter) = config.cluster.founders.iter().find(|founder| Some(founder.id) == cluster.inviter()) {
             return join(config, &inviter.http_address, forward, cluster).await;
         }
         sleep(RETRY_INTERVAL).await;

@@ -21,3 +21,4 @@ pub mod services;
 mod shop;
 mod shutdown;
 mod startup;
+mod task;

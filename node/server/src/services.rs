@@ -35,6 +35,8 @@ use prometheus::Registry;
 use tokio::sync::{mpsc, watch};
 use tokio::task::JoinHandle;
 
+use crate::task::spawn;
+
 /// The settings of an [`Engine`].
 #[derive(Clone, Debug, Default)]
 pub struct Settings {
@@ -152,12 +154,12 @@ impl Engine {
         )
         .await?;
         router.set_cluster(cluster.clone());
-        tokio::spawn(follow_sales_stop(Arc::downgrade(&sales), cluster.watch_sales_stop()));
+        spawn(follow_sales_stop(Arc::downgrade(&sales), cluster.watch_sales_stop()));
         onsale_engine::sellers::enforce(&router);
         router.set_clock(Arc::clone(&clock));
         // Start the background tasks that need the cluster.
         clock_sync::start(clock, Arc::downgrade(&sales), cluster.clone(), registry).await?;
-        tokio::spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
+        spawn(follow_level(Arc::downgrade(&sales), cluster.clone()));
         onsale_engine::providers::watch::spawn(
             grpc_config.providers.clone(),
             Arc::downgrade(&sales),
@@ -166,14 +168,14 @@ impl Engine {
         )?;
         if archive.is_some() {
             let sales = Arc::downgrade(&sales);
-            tokio::spawn(onsale_engine::archive::run(sales, cluster.clone(), archive_after));
+            spawn(onsale_engine::archive::run(sales, cluster.clone(), archive_after));
         }
         let metrics = GatewayMetrics::new(registry)?;
         let gateway = Gateway::new(gateway_config, Arc::clone(&router) as _, metrics);
         // Let a sale send commands to the other events of a season ticket.
         let sale_access = Arc::new(SaleAccess { gateway: gateway.clone(), cluster: cluster.clone() });
         sales.set_events_client(Arc::new(OtherEvents::through(&sale_access)));
-        tokio::spawn(onsale_engine::resolver::run(
+        spawn(onsale_engine::resolver::run(
             Arc::downgrade(&sales),
             cluster.clone(),
             OtherEvents::through(&sale_access),

@@ -42,6 +42,7 @@ use crate::config::{Config, TlsConfig};
 use crate::services::Engine;
 use crate::shop::embedded;
 use crate::shutdown::{self, Signals};
+use crate::task::spawn;
 use crate::{founding, joining};
 
 /// Partners' streams may take this long to end after leadership has moved.
@@ -162,7 +163,7 @@ impl Running {
             .with_context(|| format!("node.data_dir {dir}"))?;
         let store = Store::configured(&config.backup)?;
         let registry = Registry::new();
-        tokio::spawn(logs.report_dropped_lines());
+        spawn(logs.report_dropped_lines());
         let tls = start_tls(&config, &components, &registry)?;
         let issuers = Issuers::new(&config.access.issuers);
         issuers.spawn_key_refresh(fetch_issuer_keys);
@@ -204,7 +205,7 @@ impl Running {
         logs.export_spans_to(&tracer);
         let data_dir = &config.node.data_dir;
         let shipping = BackupService::start(&config.backup, store, data_dir, &cluster, &registry)?;
-        tokio::spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), config.node.data_dir.clone()));
+        spawn(onsale_backup::in_place::promote_returning_nodes(cluster.clone(), data_dir.clone()));
 
         // Start notifications, load shedding and feature flags.
         let mut dispatcher =
@@ -220,9 +221,9 @@ impl Running {
             wall: Arc::clone(&components.wall),
             metrics: ShedMetrics::new(&registry)?,
         };
-        tokio::spawn(shedding.run());
+        spawn(shedding.run());
         let flags = feature_flag_watch::Watch::new(gateway.clone(), cluster.clone(), &registry)?;
-        tokio::spawn(flags.run());
+        spawn(flags.run());
         notifier.connect(Arc::clone(&dispatcher) as _);
         notifier.connect_webhooks(onsale_engine::webhooks::Webhooks::start(
             cluster.clone(),
@@ -263,21 +264,21 @@ impl Running {
         }));
         admin.customers.start_customers();
         admin.platform.manage_backup(&shipping);
-        tokio::spawn(Arc::clone(&admin.platform).run_audit_checkpoints(Arc::clone(&shipping)));
-        tokio::spawn(Arc::clone(&admin.platform).report_on_sales());
-        tokio::spawn(Arc::clone(&admin.node).run_pending_audit_records());
-        tokio::spawn(Arc::clone(&admin.customers).run_retention());
-        tokio::spawn(Arc::clone(&admin.box_office).run_redone_exchanges());
+        spawn(Arc::clone(&admin.platform).run_audit_checkpoints(Arc::clone(&shipping)));
+        spawn(Arc::clone(&admin.platform).report_on_sales());
+        spawn(Arc::clone(&admin.node).run_pending_audit_records());
+        spawn(Arc::clone(&admin.customers).run_retention());
+        spawn(Arc::clone(&admin.box_office).run_redone_exchanges());
         admin.platform.start_migration(migration);
         // A recovery's report needs the delay of refunds.
-        admin.money.watch_providers(std::time::Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
+        admin.money.watch_providers(Duration::from_secs(config.payment.refund_unmatched_after_s.into()));
         admin.platform.start_recoveries();
         Arc::clone(&admin.platform).watch_master_key(&registry)?;
-        tokio::spawn(Arc::clone(&admin.events).run_offer_sync());
-        tokio::spawn(Arc::clone(&admin.events).run_series());
-        tokio::spawn(Arc::clone(&admin.events).run_publication());
-        tokio::spawn(Arc::clone(&admin.box_office).run_late_renewals());
-        tokio::spawn(Arc::clone(&admin.node).run_owner_emails());
+        spawn(Arc::clone(&admin.events).run_offer_sync());
+        spawn(Arc::clone(&admin.events).run_series());
+        spawn(Arc::clone(&admin.events).run_publication());
+        spawn(Arc::clone(&admin.box_office).run_late_renewals());
+        spawn(Arc::clone(&admin.node).run_owner_emails());
         admin.messages.start_mailings();
         let (running_shop, shop) = watch::channel(None);
         let http = Http::start(
@@ -346,8 +347,7 @@ fn watch_on_sales(config: &Config, admin: &Arc<Subjects>) -> anyhow::Result<()> 
 }
 
 fn warn_without_email(config: &onsale_post::Config) {
-    let mut destinations = config.destinations.iter();
-    if !destinations.any(|it| it.carries == onsale_post::PayloadKind::Email) {
+    if !config.destinations.iter().any(|it| it.carries == onsale_post::PayloadKind::Email) {
         tracing::warn!(
             "no email is being sent unless a mail server is set up under Settings in the console, because \
              notifications.destinations has none. The console shows each event's emails"
@@ -375,7 +375,7 @@ fn start_tls(config: &Config, components: &Components, registry: &Registry) -> a
     };
     let tls = Tls::open(files, Arc::clone(&components.wall)).context("tls.directory")?;
     monitoring::Certificates::register(registry, Arc::clone(&tls), Arc::clone(&components.wall))?;
-    tokio::spawn(Arc::clone(&tls).reload_periodically(|result| match result {
+    spawn(Arc::clone(&tls).reload_periodically(|result| match result {
         Ok(()) => tracing::info!("certificates were renewed"),
         Err(fault) => {
             tracing::warn!(%fault, "the new certificates cannot be used; keeping the previous ones")
@@ -438,9 +438,9 @@ fn start_monitoring(
     let cluster = source.cluster.clone();
     monitoring::Health::register(registry, cluster, is_stopping.clone(), dir)?;
     let (waits, sales) = (Arc::clone(&source.waits), Arc::clone(&source.sales));
-    tokio::spawn(onsale_engine::wait_times::follow(waits, sales));
+    spawn(onsale_engine::wait_times::follow(waits, sales));
     let metrics = monitoring::LeaderMetrics::new(registry)?;
-    tokio::spawn(monitoring::poll(source, metrics));
+    spawn(monitoring::poll(source, metrics));
     Ok(())
 }
 
@@ -484,7 +484,7 @@ fn index_feed(
     let sender = config.index.enabled.then_some(sender);
     // `dropped_hold_endings` buffers the hold outcomes that were dropped from the feed.
     let peak_load = sales.peak_load();
-    tokio::spawn(hold_outcomes::follow(risk, feed, sender, sales.dropped_hold_endings(), move || peak_load.is_on()));
+    spawn(hold_outcomes::follow(risk, feed, sender, sales.dropped_hold_endings(), move || peak_load.is_on()));
     Ok(config.index.enabled.then_some(receiver))
 }
 

@@ -117,7 +117,7 @@ impl Shop {
     /// Returns the order's ID and the URL of its payment page.
     async fn start_payment(&mut self, hold: &Id) -> (Id, String) {
         let (key, order) = (self.new_key(), self.new_key());
-        let started = self.payments.start(self.event, &key, (hold, &order));
+        let started = self.payments.start(self.event, &key, hold, &order);
         let started = started.await.unwrap().unwrap();
         (order, started.url)
     }

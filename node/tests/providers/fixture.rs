@@ -108,7 +108,7 @@ impl Venue {
                 let call = hold_call(hold, 0, lines);
                 let held = sales.call(event, hold, call, TIMEOUT).await;
                 assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
-                let payment = payments.start(event, &order, (&hold, &order)).await;
+                let payment = payments.start(event, &order, &hold, &order).await;
                 payment.unwrap().unwrap()
             });
             futures::stream::iter(started).buffered(25).collect().await

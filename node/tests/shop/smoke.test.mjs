@@ -14,7 +14,9 @@ function pageRoutes() {
   const directory = "node/interfaces/shop/src";
   return readdirSync(source(directory), { recursive: true })
     .filter((name) => name.endsWith(".rs") && !name.includes("tests"))
-    .flatMap((name) => [...read(`${directory}/${name}`).matchAll(/routes\.(?:get|public)\(\s*"(\/[^"]*)"/g)])
+    .flatMap((name) => [
+      ...read(`${directory}/${name}`).matchAll(/routes\.(?:get|get_and_post|public)\(\s*"(\/[^"]*)"/g),
+    ])
     .map(([, route]) => route)
     .filter((route) => !EXEMPT.test(route));
 }

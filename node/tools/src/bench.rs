@@ -234,14 +234,9 @@ impl Args {
         let has_own_driver =
             matches!(self.workload, Workload::Queue | Workload::Page | Workload::Gate | Workload::Shop);
         let workload = self.workload.name();
-        if self.tls && has_own_driver {
-            bail!("--tls is not supported by the {workload} workload");
-        }
-        if self.mode == Mode::Client && has_own_driver {
-            bail!("--mode client is not supported by the {workload} workload");
-        }
-        if self.shed && has_own_driver {
-            bail!("--shed is not supported by the {workload} workload");
+        let options = [("--tls", self.tls), ("--mode client", self.mode == Mode::Client), ("--shed", self.shed)];
+        if has_own_driver && let Some((option, _)) = options.iter().find(|(_, is_set)| *is_set) {
+            bail!("{option} is not supported by the {workload} workload");
         }
         if self.cancel_at.is_some() && self.workload != Workload::Page {
             bail!("--cancel-at requires --workload page");

@@ -1,13 +1,11 @@
 //! Runs a local cluster of real node processes for the demo, the benchmark and tests. Each node listens on loopback,
 //! has its own data directory, and can be killed and restarted. The nodes exit with the process that started them.
 
-use std::io;
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, bail};
-
+use anyhow::{Context as _, anyhow, bail};
 use onsale_cluster::components::{Net, WallClock as _};
 use onsale_server::config::{Config, Founder, RaftConfig};
 use onsale_tls::provision::Authorities;
@@ -353,23 +351,13 @@ impl LocalCluster {
     }
 
     fn not_ready(&self, index: usize, timeout: Duration) -> anyhow::Error {
-        anyhow::anyhow!(
-            "node {} was not ready within {} s{}",
-            self.nodes[index].id,
-            timeout.as_secs(),
-            self.log_tail(index)
-        )
+        anyhow!("node {} was not ready within {} s{}", self.nodes[index].id, timeout.as_secs(), self.log_tail(index))
     }
 
     /// Returns each node's CPU time and memory, which are zero for a stopped node.
     pub fn usage(&self) -> Vec<Usage> {
-        self.nodes
-            .iter()
-            .map(|node| match &node.process {
-                Some(process) => process.usage().unwrap_or_default(),
-                None => Usage::default(),
-            })
-            .collect()
+        let usage = |process: &Process| process.usage().unwrap_or_default();
+        self.nodes.iter().map(|node| node.process.as_ref().map(usage).unwrap_or_default()).collect()
     }
 
     fn add_node(&mut self, id: u64) -> anyhow::Result<()> {
@@ -500,11 +488,6 @@ pub(crate) fn secret() -> String {
     use rand::Rng as _;
     let mut rng: rand::rngs::StdRng = rand::make_rng();
     format!("{:016x}{:016x}", rng.next_u64(), rng.next_u64())
-}
-
-/// Returns the CPU time that this process has used.
-pub(crate) fn own_cpu() -> io::Result<Duration> {
-    process::own_cpu()
 }
 
 #[cfg(test)]

@@ -13,13 +13,14 @@ mod switches;
 mod webhooks;
 
 use std::path::PathBuf;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use actix_web::web::{Data, get, post, put};
 use actix_web::{App, HttpServer};
 use anyhow::{Context as _, bail};
 use onsale_payments::sandbox::{CHANGES, PAGE, PAYMENTS, REFUNDS};
 use onsale_payments::signature::standard::Key;
+use onsale_units::lock;
 
 use ledger::Ledger;
 pub use switches::Switches;
@@ -74,7 +75,7 @@ pub(crate) struct Sandbox {
 
 impl Sandbox {
     fn ledger(&self) -> MutexGuard<'_, Ledger> {
-        self.ledger.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.ledger)
     }
 }
 

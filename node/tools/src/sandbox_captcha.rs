@@ -5,7 +5,7 @@ mod spent;
 mod verdict;
 
 use std::net::TcpListener;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use actix_web::http::{KeepAlive, StatusCode};
@@ -13,6 +13,7 @@ use actix_web::web::{Data, Form, FormConfig, Path, post};
 use actix_web::{App, HttpResponse, HttpServer};
 use anyhow::Context as _;
 use onsale_auth::captcha::{Service, TOKEN_BYTES_MAX};
+use onsale_units::lock;
 use spent::UsedTokens;
 use verdict::{Verdict, VerifyForm};
 
@@ -78,7 +79,7 @@ async fn siteverify(
     spent: Data<Mutex<UsedTokens>>,
 ) -> HttpResponse {
     let verdict = {
-        let mut spent = spent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut spent = lock(&spent);
         Verdict::decide(*service, &form, &site, &mut spent)
     };
     match verdict {

@@ -22,6 +22,12 @@ impl<T> Default for ChunkedSet<T> {
 }
 
 impl<T: Copy + Ord> ChunkedSet<T> {
+    /// The items must be distinct and ascend.
+    pub(super) fn from_sorted(items: &[T]) -> Self {
+        let chunks = items.chunks(CHUNK).filter_map(|chunk| Some((*chunk.first()?, Arc::new(chunk.to_vec()))));
+        ChunkedSet { chunks: chunks.collect() }
+    }
+
     fn chunk_of(&self, item: &T) -> usize {
         let bounded = self.chunks.get(1..).unwrap_or_default();
         bounded.partition_point(|(bound, _)| bound <= item)
@@ -90,8 +96,7 @@ impl<T: Copy + Ord> FromIterator<T> for ChunkedSet<T> {
         let mut items = Vec::from_iter(items);
         items.sort_unstable();
         items.dedup();
-        let chunks = items.chunks(CHUNK).filter_map(|chunk| Some((*chunk.first()?, Arc::new(chunk.to_vec()))));
-        ChunkedSet { chunks: chunks.collect() }
+        ChunkedSet::from_sorted(&items)
     }
 }
 
@@ -103,7 +108,7 @@ impl<T: Copy + Ord + Stored> Stored for ChunkedSet<T> {
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         let items = Vec::<T>::take(bytes)?;
-        (items.is_sorted_by(|a, b| a < b)).then(|| items.into_iter().collect())
+        items.is_sorted_by(|a, b| a < b).then(|| ChunkedSet::from_sorted(&items))
     }
 }
 

@@ -56,8 +56,7 @@ impl<T> ChunkedVec<T> {
 
     pub fn last(&self) -> Option<&T> {
         let in_full = || self.full.back().and_then(|chunk| chunk.last());
-        let last = self.tail.last().or_else(in_full);
-        last.filter(|_| !self.is_empty())
+        self.tail.last().or_else(in_full).filter(|_| !self.is_empty())
     }
 
     #[inline]

@@ -44,6 +44,7 @@ impl<K: Copy + Ord + Stored, V: Copy + Ord + Stored> Stored for Table<K, V> {
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         let entries = Vec::<(K, V)>::take(bytes).filter(|it| it.is_sorted_by(|a, b| a.0 < b.0))?;
-        Some(Table(entries.into_iter().map(|(key, value)| ((key, false), Some(value))).collect()))
+        let items = Vec::from_iter(entries.into_iter().map(|(key, value)| ((key, false), Some(value))));
+        Some(Table(ChunkedSet::from_sorted(&items)))
     }
 }

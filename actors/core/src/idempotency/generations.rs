@@ -32,8 +32,7 @@ struct Generation {
 
 impl Generations {
     pub(super) fn len(&self) -> usize {
-        let older = self.older.iter().map(|generation| generation.live);
-        older.fold(self.young.live, usize::saturating_add)
+        self.older.iter().map(|generation| generation.live).fold(self.young.live, usize::saturating_add)
     }
 
     /// Returns the index for keys with this timestamp. It may contain references to evicted slots.

@@ -2,6 +2,8 @@
 
 use crate::ids::{OrderId, SaleId};
 use crate::orders::Payment;
+use crate::outcome::SeatRun;
+use crate::ticket::TicketNumber;
 
 /// A deal is stored with its payment, and is executed by the command that records the money.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -18,11 +20,11 @@ pub enum Deal {
     Move {
         old: OrderId,
         places: Vec<u16>,
-        seats: Vec<crate::outcome::SeatRun>,
+        seats: Vec<SeatRun>,
     },
     /// Buys a ticket that is offered for resale, at the price that the buyer saw. There is no hold.
     Resale {
-        ticket: crate::ticket::TicketNumber,
+        ticket: TicketNumber,
         price: i64,
     },
     /// Pays for a season ticket or a basket, of which the hold is the first part. `Sale::basket` tells them apart.

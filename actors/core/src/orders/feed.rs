@@ -84,8 +84,7 @@ impl Orders {
     /// Records a change to an existing order.
     #[inline]
     pub fn note_change(&mut self, order: OrderId) {
-        if let Some(record) = self.get(order) {
-            let number = record.sold.index();
+        if let Some(number) = self.number_of(order) {
             self.feed.changes.push(number);
         }
     }

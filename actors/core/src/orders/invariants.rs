@@ -19,15 +19,13 @@ impl Orders {
         for (id, price) in prices.hold_prices() {
             let places = seating.hold(id).map(|hold| seating.tickets_in(&hold.seats));
             let is_valid = counts_match(places, price.tickets.len());
-            let detail = format!("{id:?} {price:?}");
-            claim("a hold has a price for each place", is_valid, detail);
+            claim("a hold has a price for each place", is_valid, format!("{id:?} {price:?}"));
         }
         for (id, price) in prices.order_prices() {
             let sold = self.get(id).and_then(|record| seating.sold(record.sold));
             let places = sold.map(|sold| seating.tickets_in(&sold.seats));
             let is_valid = counts_match(places, price.tickets.len());
-            let detail = format!("{id:?} {price:?}");
-            claim("an order has a price for each place", is_valid, detail);
+            claim("an order has a price for each place", is_valid, format!("{id:?} {price:?}"));
         }
         let records = &self.records;
         let owners = BuyerLookup { seating, records };
@@ -42,8 +40,7 @@ impl Orders {
         // Count by partner, because buyers that were merged into one person later may together exceed the limit.
         for usage in prices.recounted_by(&owners, Buyer::partner_scoped).usage() {
             if let Some(limit) = prices.exceeded_limit(usage) {
-                let detail = format!("{usage:?} {limit}");
-                claim("no discount gives away more than it may", false, detail);
+                claim("no discount gives away more than it may", false, format!("{usage:?} {limit}"));
             }
         }
     }

@@ -96,7 +96,6 @@ pub struct Charge {
     /// The provider's ID for the charge.
     pub reference: PaymentReference,
     pub money: Money,
-    /// How the charge is used.
     pub disposition: ChargeDisposition,
     /// The next refund number. Each failed or partial refund uses one up.
     pub next_refund_number: u16,
@@ -174,7 +173,8 @@ impl Payment {
     pub fn is_unmatched(&self) -> bool {
         // Instalments need no review: they either reach the price or are owed back.
         let instalments = self.instalments().map(|(name, _)| name.reference);
-        (self.charges.iter())
+        self.charges
+            .iter()
             .filter(|charge| instalments.as_ref() != Some(&charge.reference))
             .any(|charge| charge.disposition == ChargeDisposition::Unmatched && !charge.is_lost())
     }
@@ -192,7 +192,8 @@ impl Payment {
     }
 
     fn index_of(&self, name: &ChargeName) -> Option<usize> {
-        (self.charges.iter())
+        self.charges
+            .iter()
             .position(|charge| charge.reference == name.reference && self.provider_of(charge) == name.provider)
     }
 
@@ -234,10 +235,6 @@ fn close_ended_transfer(payment: &mut Payment) {
         }
     }
 }
-
-/// A validated payment that is ready to be stored.
-#[must_use]
-pub(crate) struct NewPayment(Payment);
 
 /// The classification of an incoming charge.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -372,10 +369,6 @@ impl Payments {
         }
     }
 
-    pub(super) fn begin(&mut self, NewPayment(payment): NewPayment) {
-        self.add(payment);
-    }
-
     /// Returns the payments that outlast test mode, because their money may be real or a season ticket refers to them.
     /// None of them can become an order any more.
     pub(super) fn retained_after_test_mode(&self, hash_seed: u64, ends_transfers: bool) -> Self {
@@ -448,7 +441,8 @@ impl Payments {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        (money, disposition): (Money, ChargeDisposition),
+        money: Money,
+        disposition: ChargeDisposition,
         at_ms: u64,
     ) {
         // Money for an unknown order gets a placeholder payment, whose IDs are all 0.
@@ -510,8 +504,7 @@ impl Payments {
     /// Returns the inconsistent payments. `matches_purchase` compares a payment with its hold or order.
     pub(super) fn inconsistent(&self, matches_purchase: impl Fn(&Payment) -> bool) -> impl Iterator<Item = &Payment> {
         self.all().filter(move |payment| {
-            let charges = payment.charges.iter();
-            let mut paying = charges.filter(|charge| charge.disposition == ChargeDisposition::Pays);
+            let mut paying = payment.charges.iter().filter(|charge| charge.disposition == ChargeDisposition::Pays);
             // A paid payment has exactly one paying charge, for the full price. No other payment has any.
             let fits = match (payment.stage, paying.next()) {
                 (Stage::Paid, Some(charge)) => charge.money == payment.money && matches_purchase(payment),
@@ -530,34 +523,6 @@ impl Payments {
         (&fresh.awaited, &fresh.open, &fresh.owing) == (&self.awaited, &self.open, &self.owing)
             && fresh.slow == self.slow
             && (&fresh.unmatched, &fresh.ended) == (&self.unmatched, &self.ended)
-    }
-}
-
-impl NewPayment {
-    pub(super) fn new(
-        order: OrderId,
-        hold: &Hold,
-        provider: ShortString,
-        money: Money,
-        deal: Option<Box<Deal>>,
-        at_ms: u64,
-    ) -> NewPayment {
-        NewPayment(Payment {
-            order,
-            hold: hold.id,
-            buyer: hold.buyer,
-            partner: hold.partner,
-            channel: hold.channel,
-            provider,
-            money,
-            asked_at_ms: at_ms,
-            stage: Stage::Awaiting,
-            is_open: true,
-            lapsed: None,
-            charges: Vec::new(),
-            deal,
-            details: None,
-        })
     }
 }
 

@@ -52,8 +52,7 @@ impl PriceList {
     pub(super) fn size_bytes(&self) -> usize {
         let code_counts = self.audiences().map(|it| it.codes.len());
         let codes = code_counts.map(|count| count.saturating_mul(TEXT_WEIGHT));
-        let rows = self.list.prices.iter();
-        let table = rows.map(|row| row.len().saturating_mul(NUMBER_WEIGHT));
+        let table = self.list.prices.iter().map(|row| row.len().saturating_mul(NUMBER_WEIGHT));
         let rest = [self.source.len(), self.abridged_size_bytes()];
         codes.chain(table).chain(rest).sum()
     }

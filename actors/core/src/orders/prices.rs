@@ -14,7 +14,6 @@ mod rejections;
 pub(crate) mod remainder;
 mod shared;
 pub(crate) mod usage;
-mod warm;
 
 use std::sync::Arc;
 
@@ -23,6 +22,7 @@ pub use remainder::Forfeit;
 pub(crate) use usage::{BuyerLookup, RuleUsage};
 
 use crate::bugs::{Bug, planted};
+use crate::collections::prefetch::CacheLines;
 use crate::collections::{IdTable, RecentCache, Slab};
 use crate::ids::{ChannelId, HoldId, OrderId, SeatRef};
 use crate::orders::payments::Currency;
@@ -243,7 +243,7 @@ impl Prices {
 
     #[inline]
     pub fn currency(&self) -> Currency {
-        (self.versions.last()).map_or([0; 3], |current| current.currency)
+        self.versions.last().map_or([0; 3], |current| current.currency)
     }
 
     pub fn list(&self, version: u32) -> Option<&Arc<PriceList>> {
@@ -447,8 +447,7 @@ impl Prices {
     }
 
     pub(crate) fn hold_prices(&self) -> impl Iterator<Item = (HoldId, &Arc<Price>)> {
-        let prices = self.hold_prices.entries();
-        prices.map(|(id, price)| (HoldId(id), price))
+        self.hold_prices.entries().map(|(id, price)| (HoldId(id), price))
     }
 
     pub fn order_prices(&self) -> impl Iterator<Item = (OrderId, &Arc<Price>)> {
@@ -457,7 +456,7 @@ impl Prices {
 
     pub fn image(&self) -> PricesImage {
         PricesImage {
-            lists: (self.versions.iter()).map(|version| Arc::clone(&version.stored)).collect(),
+            lists: self.versions.iter().map(|version| Arc::clone(&version.stored)).collect(),
             of_holds: self.hold_prices.slab(),
             of_orders: self.order_prices.clone(),
             codes: self.codes.added.clone(),
@@ -495,6 +494,17 @@ impl Prices {
             && off.all(|off| usize::from(off.rule) < list.limits.len() && usize::from(off.ticket) < tickets)
             && price.discounts.is_sorted_by_key(|off| (off.rule, off.ticket))
     }
+
+    /// Prefetches the index entry of a hold's price.
+    #[inline]
+    pub fn prefetch_hold<'a>(&'a self, hold: HoldId, lines: &mut CacheLines<'a>) {
+        self.hold_prices.prefetch_id(hold.0, lines);
+    }
+
+    #[inline]
+    pub fn prefetch_new_holds(&self, count: usize) {
+        self.hold_prices.prefetch_vacant(count);
+    }
 }
 
 impl<'a> PriceQuery<'a> {
@@ -511,7 +521,7 @@ impl PricesImage {
             lists: self.lists.clone(),
             codes: self.codes.clone(),
             of_holds: of_holds.map(|(id, price)| (HoldId(*id), Arc::clone(price))).collect(),
-            of_orders: (self.of_orders.iter()).map(|(id, price)| (id, Arc::clone(price))).collect(),
+            of_orders: self.of_orders.iter().map(|(id, price)| (id, Arc::clone(price))).collect(),
         };
         state.of_holds.sort_unstable_by_key(|(id, _)| *id);
         state.of_orders.sort_unstable_by_key(|(id, _)| *id);

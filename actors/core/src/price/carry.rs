@@ -111,8 +111,7 @@ impl List {
         // Start from the new list prices, with the ticket types renumbered for this list.
         let undiscounted = |(priced, price): (&PricedTicket, i64)| {
             let id = &newer.types.get(usize::from(priced.kind))?.id;
-            let mut types = self.types.iter();
-            let ticket_type = types.position(|it| it.id.eq_ignore_ascii_case(id))? as u16;
+            let ticket_type = self.types.iter().position(|it| it.id.eq_ignore_ascii_case(id))? as u16;
             Some(PricedTicket::new(ticket_type, price))
         };
         let tickets = new.price.tickets.iter().zip(new.price.list_prices());
@@ -125,8 +124,7 @@ impl List {
             let Some(from) = from else { continue };
             let mut source = PricedTicket { price: *old_list_prices.get(from)?, ..*old.tickets.get(from)? };
             let prior = prior.get(from)?;
-            let moved = (*old_sections.get(from)?, *section);
-            let gained = self.gained_rules(gainable, prior, priced.kind, moved);
+            let gained = self.gained_rules(gainable, prior, priced.kind, *old_sections.get(from)?, *section);
             let rules = prior.iter().fold(gained, |rules, prior| rules | bit(prior.rule));
             for (rule, terms) in self.terms.rules_in_mask(rules) {
                 let prior = prior.iter().find(|prior| prior.rule == rule);
@@ -175,12 +173,13 @@ impl List {
     }
 
     /// Returns those of `rules` that a ticket gains by moving between sections, unless it keeps a competing discount.
-    fn gained_rules(&self, rules: u64, prior: &[AppliedDiscount], ticket_type: u16, (from, to): (u16, u16)) -> u64 {
+    fn gained_rules(&self, rules: u64, prior: &[AppliedDiscount], ticket_type: u16, from: u16, to: u16) -> u64 {
         let prior = prior.iter().fold(0, |rules, prior| rules | bit(prior.rule));
         let applies = |(_, rule): &(u8, &Rule)| covers(rule, to) && rule.is_for_type(ticket_type);
         let retained = self.terms.rules_in_mask(prior).filter(applies);
         // Rules in the same `best_of` group compete: a ticket gets at most one of them.
-        let mut groups = BTreeSet::from_iter(retained.filter_map(|(_, rule)| rule.best_of));
+        let mut groups = BTreeSet::<u8>::new();
+        groups.extend(retained.filter_map(|(_, rule)| rule.best_of));
         let new = self.terms.rules_in_mask(rules).filter(applies);
         new.filter(|(_, rule)| !covers(rule, from) && rule.best_of.is_none_or(|name| groups.insert(name)))
             .fold(0, |rules, (number, _)| rules | bit(number))
@@ -201,8 +200,7 @@ impl List {
         let at = usize::from(prior.rule);
         let (rule, limits) = (self.terms.rules.get(at)?, self.limits.get(at)?);
         // An add-on without a time slot qualifies through the order's other tickets, which `unearned` checks later.
-        let slots = rule.add_on_slots.as_ref();
-        let is_untimed_add_on = slots.is_some_and(|it| it.untimed.binary_search(&section).is_ok());
+        let is_untimed_add_on = rule.add_on_slots.as_ref().is_some_and(|it| it.untimed.binary_search(&section).is_ok());
         if !(is_untimed_add_on || covers(rule, section)) || !rule.is_for_type(new.kind) {
             return None;
         }

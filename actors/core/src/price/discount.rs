@@ -92,7 +92,7 @@ impl List {
 
 impl Context<'_> {
     fn is_add_on(&self, section: u16) -> bool {
-        (self.add_ons.iter()).any(|spot| spot.section == Some(section))
+        self.add_ons.iter().any(|spot| spot.section == Some(section))
     }
 
     /// Returns the rules that are for add-on sections only.
@@ -169,14 +169,14 @@ impl Terms {
 
     fn select(&self, mut predicate: impl FnMut(u8, &Rule) -> bool) -> u64 {
         let all = self.rules_in_mask(u64::MAX);
-        let selected = all.filter(|(number, rule)| predicate(*number, rule));
-        selected.fold(0, |rules, (number, _)| rules | bit(number))
+        all.filter(|(number, rule)| predicate(*number, rule)).fold(0, |rules, (number, _)| rules | bit(number))
     }
 
     /// Discounts the tickets in place, and reports each discount and each skipped rule, in rule order.
     pub fn discount(
         &self,
-        (inputs, context): (&RuleInputs<'_>, &Context<'_>),
+        inputs: &RuleInputs<'_>,
+        context: &Context<'_>,
         tickets: &mut [Ticket],
         scratch: &mut Scratch,
         mut on_step: impl FnMut(Step),

@@ -166,8 +166,7 @@ impl Rule {
     pub fn groups(&self, number: u8, items: &[Item]) -> Vec<Vec<usize>> {
         let pool = |predicate: &dyn Fn(&Item) -> bool| {
             let indexed = items.iter().enumerate();
-            let selected = indexed.filter(|(_, item)| !item.is_bundled && predicate(item));
-            Vec::from_iter(selected.map(|(at, _)| at))
+            Vec::from_iter(indexed.filter(|(_, item)| !item.is_bundled && predicate(item)).map(|(at, _)| at))
         };
         let chunks = |kind: Option<u16>, size: u16| {
             let pool = pool(&|item| item.counted_by & bit(number) != 0 && kind.is_none_or(|kind| kind == item.kind));

@@ -231,9 +231,9 @@ impl List {
                     && are_distinct(bundled, |a, b| a == b)
             })
             && are_distinct(self.limits.iter(), |a, b| a.id.eq_ignore_ascii_case(&b.id))
-            && (self.types.iter()).all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
-            && (self.fees.iter()).all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
-            && (self.limits.iter()).all(|limits| is_id(&limits.id) && limits.audience.is_valid())
+            && self.types.iter().all(|kind| is_id(&kind.id) && kind.audience.is_valid() && is_tax(kind.tax_ppm))
+            && self.fees.iter().all(|fee| is_amount(&fee.amount) && is_tax(fee.tax_ppm))
+            && self.limits.iter().all(|limits| is_id(&limits.id) && limits.audience.is_valid())
     }
 
     /// Returns whether every section that a rule names exists in a venue with this number of sections.
@@ -334,8 +334,7 @@ impl List {
     }
 
     pub(super) fn all_fees_in(&self, channel: ChannelId) -> impl Iterator<Item = &Fee> {
-        let fees = self.fees.iter();
-        fees.filter(move |fee| fee.channels.is_empty() || fee.channels.contains(&channel.0))
+        self.fees.iter().filter(move |fee| fee.channels.is_empty() || fee.channels.contains(&channel.0))
     }
 
     /// Recomputes a price's tax and total from its tickets and fees.
@@ -352,9 +351,7 @@ impl List {
         price.tax = self.tax(&taxed);
         price.total = if self.taxes.included { sum } else { sum.saturating_add(price.tax) };
     }
-}
 
-impl List {
     /// Tax is due when a card is spent, not when it is sold.
     pub fn suits_gift_cards(&self) -> bool {
         self.types.iter().all(|it| it.tax_ppm == 0)

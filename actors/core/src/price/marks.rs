@@ -63,7 +63,6 @@ impl Price {
     }
 
     pub fn count_underpaid(&self) -> usize {
-        let tickets = self.tickets.iter();
-        tickets.filter(|ticket| ticket.marks.is_underpaid).count()
+        self.tickets.iter().filter(|ticket| ticket.marks.is_underpaid).count()
     }
 }

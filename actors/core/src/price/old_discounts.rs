@@ -74,8 +74,7 @@ impl Terms {
             }
         }
         if !has_changed {
-            let why = Skip::Floor;
-            on_step(Step::Skipped { rule, why });
+            on_step(Step::Skipped { rule, why: Skip::Floor });
         }
     }
 
@@ -95,7 +94,7 @@ impl Terms {
         rule.check_open(number, inputs)?;
         // The stock is what remains of the rule's budget, uses and early-bird tier.
         let stock = inputs.stock_of(number);
-        let is_of_type = |ticket: &Ticket| rule.types.is_empty() || rule.types.contains(&ticket.kind);
+        let is_of_type = |ticket: &Ticket| rule.is_for_type(ticket.kind);
         let is_in_section = |ticket: &Ticket| {
             let is_in = |section| rule.sections.binary_search(&section).is_ok();
             rule.sections.is_empty() || ticket.section.is_some_and(is_in)

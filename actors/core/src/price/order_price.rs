@@ -255,7 +255,7 @@ impl List {
         let off = &mut price.discounts;
         let context = self.context(add_ons);
         // Record each discount, and report it with the ticket's index from before the sort.
-        self.terms.price_in((inputs, &context), &mut tickets, scratch, |step| {
+        self.terms.price_in(inputs, &context, &mut tickets, scratch, |step| {
             on_step(match step {
                 Step::Off { rule, ticket, amount } => {
                     let ticket = original_index(ticket);

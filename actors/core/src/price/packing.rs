@@ -13,6 +13,7 @@ use super::discount::{Item, Pricing, bit};
 use super::groups::{Group, Order, VISIT_COST};
 use super::solver::{Program, Sum};
 use super::{Kind, Rule};
+use crate::collections::collect_map;
 
 /// The limit on the ways to fill one offer's group.
 const PATTERNS_MAX: usize = 4_096;
@@ -98,10 +99,8 @@ impl Packing<'_, '_> {
     }
 
     fn classes_with(&self, predicate: impl Fn(&Item) -> bool) -> Vec<usize> {
-        let is_match = |class: &usize| {
-            let item = self.order.items.get(*class);
-            item.is_some_and(|item| !item.is_bundled && predicate(item))
-        };
+        let is_match =
+            |class: &usize| self.order.items.get(*class).is_some_and(|item| !item.is_bundled && predicate(item));
         self.classes.keys().copied().filter(is_match).collect()
     }
 
@@ -115,7 +114,7 @@ impl Packing<'_, '_> {
         let excluded = waived | bit(number);
         let estimate = self.pricing.try_group(self.order, &[class], excluded);
         let saving = estimate.saving;
-        (self.add_choice([(class, 1)].into(), waived, saving), saving)
+        (self.add_choice(collect_map([(class, 1)]), waived, saving), saving)
     }
 
     /// Returns every way to add `count` tickets from these classes to one of the patterns, sorted by their last class.
@@ -257,8 +256,8 @@ impl Packing<'_, '_> {
         let lost = self.program.add_variable(-1);
         // Each repetition needs `size` members, and any discount beyond what their prices allow is lost.
         // That is, `size * times <= members`, and `off * times - lost <=` the members' prices above the minimum.
-        let mut shortage = Sum::from([(times, size.into())]);
-        let mut excess = Sum::from([(times, off), (lost, -1)]);
+        let mut shortage: Sum = collect_map([(times, size.into())]);
+        let mut excess: Sum = collect_map([(times, off), (lost, -1)]);
         let mut offer = Offer::default();
         for class in self.classes_with(|item| item.matches & bit(number) != 0) {
             self.spend_effort(1)?;
@@ -272,7 +271,7 @@ impl Packing<'_, '_> {
             offer.members.push(member);
         }
         self.program.limits.extend([(shortage, 0), (excess, 0)]);
-        self.counts.push((off, [(times, 1)].into()));
+        self.counts.push((off, collect_map([(times, 1)])));
         self.offers.push(offer);
         Some(())
     }
@@ -281,7 +280,7 @@ impl Packing<'_, '_> {
     fn add_branch(&mut self, cores: &[Choice], first: usize) {
         let new_cores = cores.iter().skip(first);
         let gains = new_cores.filter_map(|core| self.program.gains.get(core.variable));
-        let sum = cores.iter().map(|core| (core.variable, 1)).collect();
+        let sum: Sum = collect_map(cores.iter().map(|core| (core.variable, 1)));
         self.counts.extend(gains.max().map(|gain| (*gain, sum)));
     }
 

@@ -41,8 +41,8 @@ impl List {
         price
     }
 
-    /// Prices the tickets whose entry in `selected` is `Some`. Unlike in `price_rest`, each keeps its price and
-    /// discounts, and an order without fees gets none.
+    /// Prices the tickets whose entry in `selected` is `Some`. Unlike in `price_remaining`, each keeps its price
+    /// and discounts, and an order without fees gets none.
     pub fn price_subset(&self, price: &Price, selected: &[Option<u16>], channel: ChannelId) -> Price {
         let all = price.tickets.iter().zip(price.discounts_by_ticket());
         let subset = all.zip(selected).filter(|(_, selected)| selected.is_some());

@@ -7,6 +7,8 @@
 use core::cmp::Ordering;
 use std::collections::BTreeMap;
 
+use crate::collections::collect_map;
+
 /// A weighted sum of variables, which maps each variable to its weight.
 pub(super) type Sum = BTreeMap<usize, i64>;
 
@@ -107,7 +109,7 @@ impl Program {
                 continue;
             };
             // Branch on the first fractional sum: one child has `sum <= below`, the other `sum >= below + 1`.
-            let single = Sum::from([(*variable, 1)]);
+            let single = collect_map([(*variable, 1_i64)]);
             let (sum, value) = self.branches.iter().chain([&single]).find_map(|sum| {
                 let value = weighted_sum(&node.weights(sum), &node.values)?;
                 is_fraction(value).then_some((sum, value))

@@ -58,8 +58,7 @@ impl EnteredCode {
         if let Some(rule) = self.target.rule_in(list) {
             return price.discounts.iter().any(|off| off.rule == rule);
         }
-        let tickets = price.tickets.iter();
-        let mut types = tickets.filter_map(|paid| list.types.get(usize::from(paid.kind)));
+        let mut types = price.tickets.iter().filter_map(|paid| list.types.get(usize::from(paid.kind)));
         types.any(|it| self.target.matches(TargetKind::TicketType, &it.id))
     }
 }
@@ -102,8 +101,7 @@ impl EnteredCodes {
             return Ok(());
         }
         // If a code for this type was entered but does not count, it has no uses left.
-        let mut entries = self.all().iter();
-        let entry = entries.find(|it| it.target.matches(TargetKind::TicketType, id));
+        let entry = self.all().iter().find(|it| it.target.matches(TargetKind::TicketType, id));
         Err(entry.map_or(PricingError::ForOthers { kind }, |it| PricingError::CodeUsedUp { at: it.at }))
     }
 

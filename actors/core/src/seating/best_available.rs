@@ -153,8 +153,7 @@ impl Seats {
         self.finder.refresh(&self.layout, &self.words, size);
         filter.ranges(&self.layout, &mut self.finder.ranges);
         let tree = self.finder.trees.get(usize::from(size))?.as_ref()?;
-        let ranges = self.finder.ranges.iter();
-        let key = ranges.map(|range| tree.range_min(*range)).min()?;
+        let key = self.finder.ranges.iter().map(|range| tree.range_min(*range)).min()?;
         if key == tree::NO_FIT {
             return None;
         }
@@ -194,8 +193,7 @@ impl Seats {
         let Some(Some(tree)) = self.finder.trees.get(usize::from(LONGEST_RUN_TREE)) else {
             return 0;
         };
-        let ranges = self.finder.ranges.iter();
-        let key = ranges.map(|range| tree.range_min(*range)).min();
+        let key = self.finder.ranges.iter().map(|range| tree.range_min(*range)).min();
         long::longest_of(key.unwrap_or(tree::NO_FIT))
     }
 

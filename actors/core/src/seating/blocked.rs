@@ -6,7 +6,7 @@ use crate::change::SeatState;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
 use crate::rejection::Rejection;
-use crate::seating::runs::{check_distinct, push_seats, seats_of};
+use crate::seating::runs::{check_distinct, seats_of, to_runs};
 use crate::seating::{Purpose, Seating};
 
 /// Validated seats to pass to `block` or `unblock`.
@@ -39,9 +39,7 @@ impl Seating {
         if let Some(other) = seats.iter().find(is_mismatch) {
             return Err(reject(*other));
         }
-        let mut runs = Vec::new();
-        push_seats(&sorted, &mut runs);
-        Ok(CheckedSeats { seats: sorted, runs })
+        Ok(CheckedSeats { runs: to_runs(&sorted), seats: sorted })
     }
 
     /// Checks that all the seats are available or already blocked.
@@ -55,9 +53,7 @@ impl Seating {
                 _ => return Err(Rejection::SeatNotFree { seat: *seat }),
             }
         }
-        let mut runs = Vec::new();
-        push_seats(&free, &mut runs);
-        Ok(CheckedSeats { seats: sorted, runs })
+        Ok(CheckedSeats { seats: sorted, runs: to_runs(&free) })
     }
 
     /// Returns the seats sorted, if they exist and each is named once.

@@ -1,6 +1,6 @@
 //! Temporarily detaches a hold while a command changes it, so that its seats can be picked again.
 
-use super::runs::{push_seats, seats_of};
+use super::runs::{seats_of, to_runs};
 use super::{HoldEntry, Picked, Seating};
 use crate::change::SeatState;
 use crate::hold::Hold;
@@ -46,8 +46,7 @@ impl Seating {
     pub fn difference(&self, places: &SeatRuns, others: &SeatRuns) -> Vec<SeatRun> {
         let others: Vec<SeatRef> = seats_of(others.as_slice()).collect();
         let own = seats_of(places.as_slice()).filter(|seat| others.binary_search(seat).is_err());
-        let mut runs = Vec::new();
-        push_seats(&own.collect::<Vec<_>>(), &mut runs);
+        let mut runs = to_runs(&Vec::from_iter(own));
         for run in runs.iter_mut().filter(|run| !self.is_seated(run.section)) {
             run.first = 0;
         }

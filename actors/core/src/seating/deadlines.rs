@@ -137,8 +137,7 @@ impl Deadlines {
 
     /// Returns all deadlines in expiry order.
     pub(crate) fn sorted(&self) -> Vec<(u64, HoldId)> {
-        let entries = self.queue.iter();
-        let queued = entries.filter_map(|&(ms, hold)| Some((ms, hold?)));
+        let queued = self.queue.iter().filter_map(|&(ms, hold)| Some((ms, hold?)));
         let mut all: Vec<(u64, HoldId)> = queued.chain(self.set.iter().copied()).collect();
         all.sort_unstable();
         all

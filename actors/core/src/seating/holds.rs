@@ -3,11 +3,12 @@
 
 use crate::bugs::{Bug, planted};
 use crate::change::SeatState;
-use crate::collections::prefetch::CacheLines;
+use crate::collections::prefetch::{CacheLines, PREFETCH_SEATS_MAX};
 use crate::hold::Hold;
 use crate::ids::{HoldId, PartnerId, SeatRef};
 use crate::outcome::{SeatRun, SeatRuns};
 use crate::rejection::Rejection;
+use crate::rules::SaleRules;
 use crate::seating::deadlines::DeadlineSlot;
 use crate::seating::{Ending, Picked, Seating};
 
@@ -70,8 +71,7 @@ impl Seating {
 
     /// Returns the holds in expiry order: by deadline, then by ID.
     pub fn holds(&self) -> impl Iterator<Item = &Hold> {
-        let deadlines = self.deadlines.sorted().into_iter();
-        deadlines.filter_map(|(_, id)| self.hold(id))
+        self.deadlines.sorted().into_iter().filter_map(|(_, id)| self.hold(id))
     }
 
     /// Returns the selected holds, sorted by ID.
@@ -86,7 +86,7 @@ impl Seating {
     pub fn is_overlong(&self, hold: &Hold) -> bool {
         let (_, lifetime_max_ms) = self.hold_times(hold.channel);
         // The rules may have been tightened since it was placed.
-        let lifetime_max_ms = lifetime_max_ms.max(crate::rules::SaleRules::default().hold_lifetime_max_ms);
+        let lifetime_max_ms = lifetime_max_ms.max(SaleRules::default().hold_lifetime_max_ms);
         hold.deadline_ms.saturating_sub(hold.placed_at_ms) > u64::from(lifetime_max_ms)
     }
 
@@ -179,8 +179,7 @@ impl Seating {
     pub fn extend(&mut self, CheckedHold { hold }: CheckedHold, deadline_ms: u64) -> SeatRuns {
         if let Some(entry) = self.holds.get_mut(hold.id.0) {
             self.deadlines.remove(hold.deadline_ms, hold.id, entry.slot);
-            // `false`: an extended hold lacks the default lifetime, so it stays out of the FIFO queue of usual
-            // deadlines.
+            // An extended hold lacks the default lifetime, so it stays out of the FIFO queue of usual deadlines.
             entry.slot = self.deadlines.insert(deadline_ms, hold.id, false);
             entry.hold.deadline_ms = deadline_ms;
         }
@@ -215,8 +214,7 @@ impl Seating {
         let mut sections = Vec::new();
         for run in before.as_slice() {
             let section = |remains: bool| remains.then_some(run.section);
-            let freed_runs = freed.as_slice().iter();
-            let freed_runs = freed_runs.filter(|it| it.section == run.section);
+            let freed_runs = freed.as_slice().iter().filter(|it| it.section == run.section);
             let end = run.first.saturating_add(run.count.into());
             if self.seats.general(run.section).is_some() {
                 let count = freed_runs.fold(0_u32, |sum, it| sum.saturating_add(it.count.into()));
@@ -292,7 +290,7 @@ impl Seating {
 
     /// Prefetches holds that are about to be sold, then their deadlines and seats. See `Sale::prefetch_for`.
     pub fn prefetch_holds_to_sell(&self, ids: impl Iterator<Item = HoldId>) {
-        let mut holds = [None; crate::collections::prefetch::PREFETCH_SEATS_MAX];
+        let mut holds = [None; PREFETCH_SEATS_MAX];
         for (entry, id) in holds.iter_mut().zip(ids) {
             *entry = self.holds.likely_slot(id.0);
         }
@@ -301,7 +299,7 @@ impl Seating {
             // A record spans several cache lines, so read several of its fields to load them all.
             core::hint::black_box((*id, entry.hold.deadline_ms, entry.slot));
         }
-        let mut seats = [SeatRef { section: 0, seat: 0 }; crate::collections::prefetch::PREFETCH_SEATS_MAX];
+        let mut seats = [SeatRef { section: 0, seat: 0 }; PREFETCH_SEATS_MAX];
         let mut count = 0_usize;
         CacheLines::prefetch(|lines| {
             for (seat, (_, entry)) in seats.iter_mut().zip(holds) {

@@ -6,8 +6,7 @@ use crate::change::SeatState;
 use crate::features::Feature;
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
-use crate::seating::purposes::to_runs;
-use crate::seating::runs::seats_of;
+use crate::seating::runs::{seats_of, to_runs};
 use crate::seating::{Purpose, Seating};
 
 impl Seating {

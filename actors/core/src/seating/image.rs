@@ -61,7 +61,7 @@ impl SeatingImage {
     /// See `Seating::primary_places`.
     pub fn primary_places(&self, places: &SeatRuns) -> Vec<SeatRun> {
         let runs = places.as_slice();
-        (self.roles.as_ref()).map_or_else(|| runs.to_vec(), |roles| roles.primary_places(runs))
+        self.roles.as_ref().map_or_else(|| runs.to_vec(), |roles| roles.primary_places(runs))
     }
 
     /// Returns the number of active and ended holds.

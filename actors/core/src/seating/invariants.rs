@@ -31,10 +31,8 @@ impl Seating {
         let oversold = self.oversold_seats();
         claim("nothing is oversold", oversold == 0, format!("{oversold}"));
         let stale = self.seats.stale_leaves();
-        let detail = format!("{stale:?}");
-        claim("search trees are up to date", stale.is_empty(), detail);
-        let detail = format!("{:?}", self.scratch);
-        claim("nothing stays picked", !self.is_picking(), detail);
+        claim("search trees are up to date", stale.is_empty(), format!("{stale:?}"));
+        claim("nothing stays picked", !self.is_picking(), format!("{:?}", self.scratch));
     }
 
     /// Runs the subset of `check` that is very cheap.
@@ -61,8 +59,7 @@ impl Seating {
         let paid = self.sold.iter().filter(|sold| !sold.is_returned);
         let mut all = held.chain(paid.map(|sold| &sold.seats));
         let broken = all.find(|places| self.check_whole(places).is_err());
-        let detail = format!("{broken:?}");
-        claim("holds and orders are whole tickets", broken.is_none(), detail);
+        claim("holds and orders are whole tickets", broken.is_none(), format!("{broken:?}"));
         let sold = self.sold.iter().filter(|sold| !sold.is_returned);
         let tickets: u32 = sold.map(|sold| self.tickets_in(&sold.seats)).sum();
         let is_counted = !self.has_inventory() || tickets == self.tickets_sold();
@@ -97,8 +94,7 @@ impl Seating {
         let sold: Vec<SeatRun> = sold.flat_map(|sold| sold.seats.as_slice()).chain(&self.occupied).copied().collect();
         for (section, kind) in (0_u16..).zip(&self.seats.layout.sections) {
             let Some(planes) = self.planes(section) else {
-                let detail = format!("section {section}");
-                claim("each section has planes", false, detail);
+                claim("each section has planes", false, format!("section {section}"));
                 continue;
             };
             for (runs, state) in [(&held, SeatState::Held), (&sold, SeatState::Sold)] {
@@ -131,13 +127,11 @@ impl Seating {
         let mut expected = Vec::from_iter(holds().map(|hold| (hold.deadline_ms, hold.id)));
         expected.sort_unstable();
         let queued = self.deadlines.sorted();
-        let detail = format!("{expected:?} {queued:?}");
-        claim("deadlines equal holds", expected == queued, detail);
+        claim("deadlines equal holds", expected == queued, format!("{expected:?} {queued:?}"));
         let next = queued.first().map(|(deadline_ms, _)| *deadline_ms);
         claim("the next deadline is the first", next == self.deadlines.next_ms(), format!("{next:?}"));
         let none_due = next.is_none_or(|deadline_ms| deadline_ms > now_ms);
-        let detail = format!("{next:?} at {now_ms}");
-        claim("nothing due remains", none_due, detail);
+        claim("nothing due remains", none_due, format!("{next:?} at {now_ms}"));
         for hold in holds() {
             let lifetime_ms = hold.deadline_ms - hold.placed_at_ms.min(hold.deadline_ms);
             claim("a hold's lifetime is positive", lifetime_ms > 0, format!("{:?}", hold.id));
@@ -146,8 +140,7 @@ impl Seating {
 
     fn check_usage(&self, claim: &mut InvariantReporter<'_>) {
         let (counted, stored) = (self.counted_usage().sorted(), self.usage.sorted());
-        let detail = format!("{counted:?} {stored:?}");
-        claim("seats per buyer and channel", counted == stored, detail);
+        claim("seats per buyer and channel", counted == stored, format!("{counted:?} {stored:?}"));
     }
 }
 
@@ -161,8 +154,7 @@ fn check_words(seats: &Seats, claim: &mut InvariantReporter<'_>) {
             let ones = free.count_ones() + held.count_ones() + sold.count_ones() + blocked.count_ones();
             let all = free | held | sold | blocked;
             let is_partition = all == valid && ones == valid.count_ones();
-            let detail = format!("stretch {id} from bit {bit}");
-            claim("each seat is in one state", is_partition, detail);
+            claim("each seat is in one state", is_partition, format!("stretch {id} from bit {bit}"));
         }
     }
 }
@@ -181,8 +173,7 @@ fn check_tallies(seats: &Seats, claim: &mut InvariantReporter<'_>) {
                 add_counts(&mut counted, word.map(u64::count_ones));
             }
         }
-        let detail = format!("pool {number}: {counted:?} {tally:?}");
-        claim("pool counts equal the planes", counted == *tally, detail);
+        claim("pool counts equal the planes", counted == *tally, format!("pool {number}: {counted:?} {tally:?}"));
         add_counts(&mut totals, counted);
     }
     let groups = seats.layout.groups.iter().zip(&seats.group_tallies);
@@ -192,17 +183,14 @@ fn check_tallies(seats: &Seats, claim: &mut InvariantReporter<'_>) {
         for pool in pools.skip(group.pools.start as usize) {
             add_counts(&mut sum, *pool);
         }
-        let detail = format!("group {number}: {sum:?} {tally:?}");
-        claim("group counts are sums of pools", sum == *tally, detail);
+        claim("group counts are sums of pools", sum == *tally, format!("group {number}: {sum:?} {tally:?}"));
     }
     for general in &seats.generals {
         let within = u64::from(general.held) + u64::from(general.sold) <= u64::from(general.capacity);
-        let detail = format!("{general:?}");
-        claim("general admission within capacity", within, detail);
+        claim("general admission within capacity", within, format!("{general:?}"));
         add_counts(&mut totals, [general.free(), general.held, general.sold, 0]);
     }
-    let detail = format!("{totals:?} {:?}", seats.totals);
-    claim("seats are conserved", totals == seats.totals, detail);
+    claim("seats are conserved", totals == seats.totals, format!("{totals:?} {:?}", seats.totals));
     let sum = totals.iter().sum::<u32>();
     let is_equal = sum == seats.layout.seats_total;
     claim("no seat appears or vanishes", is_equal, format!("{sum}"));

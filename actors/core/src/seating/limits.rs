@@ -201,7 +201,8 @@ impl Seating {
     #[inline]
     pub fn check_visitor_limit(
         &self,
-        (partner, channel): (PartnerId, ChannelId),
+        partner: PartnerId,
+        channel: ChannelId,
         buyer: BuyerId,
         tickets: u32,
         pass_tickets: u16,

@@ -69,7 +69,7 @@ impl BatchAvailability<'_> {
             return (Some(UNLIMITED), 0);
         }
         let all = &self.roles.inventory.batches;
-        let batches = (info.batches.iter()).filter_map(|at| all.get(*at).zip(self.stocks.get(*at)));
+        let batches = info.batches.iter().filter_map(|at| all.get(*at).zip(self.stocks.get(*at)));
         let batches = batches.filter(|(batch, _)| batch.is_for(channel));
         let running = batches.clone().filter(|(batch, _)| batch.is_running(now_ms));
         let starts = batches.map(|(batch, _)| batch.from_ms);
@@ -242,8 +242,7 @@ impl Seating {
         let Some(roles) = &self.roles else {
             return (free.saturating_sub(self.withdrawn_places()), 0);
         };
-        let channel = None;
-        let all = self.availability(None, SaleContext { channel, now_ms });
+        let all = self.availability(None, SaleContext { channel: None, now_ms });
         let counted = all.iter().filter(|it| !roles.is_add_on(it.section));
         counted
             .fold((0_u32, 0_u32), |(now, later), it| (now.saturating_add(it.tickets), later.saturating_add(it.later)))

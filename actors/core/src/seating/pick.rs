@@ -126,11 +126,7 @@ impl Seating {
     pub fn check_available(&self, params: &PlaceHold<'_>) -> Result<(), Rejection> {
         let mut seats = params.seats;
         params.lines.iter().try_for_each(|line| match line {
-            HoldLine::Seats { count } => {
-                let (chosen, rest) = split_off(seats, *count);
-                seats = rest;
-                self.check_chosen(chosen)
-            }
+            HoldLine::Seats { count } => self.check_chosen(take_front(&mut seats, *count)),
             HoldLine::General { section, quantity } => self.check_general(*section, *quantity),
             HoldLine::BestAvailable { .. } => Ok(()),
         })
@@ -185,24 +181,19 @@ impl Seating {
             }));
         }
         for line in params.lines {
-            let count = match line {
-                HoldLine::Seats { count } => {
-                    // Picking sorted these seats, so restore the request's order.
-                    let of_line = places.iter_mut().skip(at).take(usize::from(*count));
-                    of_line.zip(&mut chosen).for_each(|(place, seat)| *place = seat);
-                    count
-                }
-                HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => quantity,
-            };
-            at = at.saturating_add(usize::from(*count));
+            let count = usize::from(line.tickets());
+            if let HoldLine::Seats { .. } = line {
+                // Picking sorted these seats, so restore the request's order.
+                places.iter_mut().skip(at).take(count).zip(&mut chosen).for_each(|(place, seat)| *place = seat);
+            }
+            at = at.saturating_add(count);
         }
     }
 
     /// Returns a seat's price category, or `None` for a standing place, whose category is its section's.
     pub fn category(&self, seat: SeatRef) -> Option<u16> {
         let (stretch, _) = self.seats.layout.locate(seat)?;
-        let pool = self.seats.layout.pools.get(stretch.pool as usize)?;
-        Some(pool.category)
+        Some(self.seats.layout.pools.get(stretch.pool as usize)?.category)
     }
 
     /// Marks all picked seats as held, and returns them with adjacent runs merged.
@@ -255,8 +246,7 @@ impl Seating {
             }
             match line {
                 HoldLine::Seats { count } => {
-                    let (chosen, rest) = split_off(seats, *count);
-                    seats = rest;
+                    let chosen = take_front(&mut seats, *count);
                     self.check_chosen(chosen)?;
                     self.scratch.sorted.clear();
                     self.scratch.sorted.extend_from_slice(chosen);
@@ -264,8 +254,7 @@ impl Seating {
                     push_seats(&self.scratch.sorted, &mut self.scratch.picked);
                 }
                 HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
-                    let (wanted, rest) = split_off(sections, *section_count);
-                    sections = rest;
+                    let wanted = take_front(&mut sections, *section_count);
                     let mut sections = core::mem::take(&mut self.scratch.sections);
                     set_sections(&mut sections, wanted);
                     let filter = self.relax_filter(SeatFilter {
@@ -390,15 +379,10 @@ impl Seating {
         let (mut seats, mut sections) = (params.seats, params.sections);
         for (at, line) in params.lines.iter().enumerate() {
             let result = match line {
-                HoldLine::Seats { count } => {
-                    let (chosen, rest) = split_off(seats, *count);
-                    seats = rest;
-                    self.check_chosen(chosen)
-                }
+                HoldLine::Seats { count } => self.check_chosen(take_front(&mut seats, *count)),
                 HoldLine::General { section, quantity } => self.check_general(*section, *quantity),
                 HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
-                    let (wanted, rest) = split_off(sections, *section_count);
-                    sections = rest;
+                    let wanted = take_front(&mut sections, *section_count);
                     let mut wanted_sections = core::mem::take(&mut self.scratch.sections);
                     set_sections(&mut wanted_sections, wanted);
                     let filter = self.relax_filter(SeatFilter {
@@ -436,9 +420,9 @@ fn set_sections(sections: &mut Vec<u16>, wanted: &[u16]) {
     sections.dedup();
 }
 
-/// Splits a list after `count` items. `requested_seats` has checked that it is long enough.
-fn split_off<T>(list: &[T], count: u16) -> (&[T], &[T]) {
-    list.split_at_checked(usize::from(count)).unwrap_or((list, &[]))
+/// Removes and returns the first `count` items of a list. `requested_seats` has checked that it is long enough.
+fn take_front<'a, T>(list: &mut &'a [T], count: u16) -> &'a [T] {
+    list.split_off(..usize::from(count)).unwrap_or_else(|| core::mem::take(list))
 }
 
 /// Counts the seats of all lines. Rejects empty lines, and counts that do not match the seat and section lists.

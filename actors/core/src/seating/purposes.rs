@@ -5,7 +5,7 @@ use std::sync::Arc;
 
 use crate::ids::SeatRef;
 use crate::outcome::SeatRun;
-use crate::seating::runs::{push_seats, seats_of};
+use crate::seating::runs::{contains, seats_of, to_runs};
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Purpose {
@@ -23,11 +23,8 @@ impl Purpose {
         self.name != OCCUPIED && !self.name.starts_with(Purpose::LOST_ORDER)
     }
 
-    pub fn contains(&self, SeatRef { section, seat }: SeatRef) -> bool {
-        // The runs are sorted, so only the first one that does not end before the seat can contain it.
-        let is_before = |run: &SeatRun| (run.section, run.first.saturating_add(run.count.into())) <= (section, seat);
-        let run = self.seats.get(self.seats.partition_point(is_before));
-        run.is_some_and(|run| run.section == section && run.first <= seat)
+    pub fn contains(&self, seat: SeatRef) -> bool {
+        contains(&self.seats, seat)
     }
 }
 
@@ -57,8 +54,7 @@ impl Purposes {
     }
 
     pub fn seats(&self, name: &str) -> &[SeatRun] {
-        let purpose = self.0.iter().find(|purpose| purpose.name == name);
-        purpose.map_or(&[], |purpose| &purpose.seats)
+        self.0.iter().find(|purpose| purpose.name == name).map_or(&[], |purpose| &purpose.seats)
     }
 
     /// Assigns a purpose to sorted seats, replacing their previous one.
@@ -91,12 +87,6 @@ impl Purposes {
         }
         purposes.retain(|purpose| !purpose.seats.is_empty());
     }
-}
-
-pub(super) fn to_runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
-    let mut runs = Vec::new();
-    push_seats(sorted, &mut runs);
-    runs
 }
 
 /// The purpose that blocks the seats of cancelled tickets whose visitors are inside.

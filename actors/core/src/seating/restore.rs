@@ -1,6 +1,7 @@
 //! Rebuilds the seating from a snapshot's values. Each method validates its input and reports whether it was
 //! consistent. See `onsale_domain::sale::state::restore`.
 
+use crate::bounds::{PINNED_MS, TIME_MAX_MS};
 use crate::change::SeatState;
 use crate::collections::bits::{low_bits, set_bits};
 use crate::features::Feature;
@@ -17,14 +18,11 @@ impl Seating {
         let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
         // A lifetime fits in 32 bits, except for staff reservations, which have no buyer, and for holds that a
         // two-phase commit has pinned.
-        let may_be_reservation = Feature::HouseSeats.is_active_at(self.level)
-            && hold.buyer.0 == 0
-            && hold.deadline_ms <= crate::bounds::TIME_MAX_MS;
+        let may_be_reservation =
+            Feature::HouseSeats.is_active_at(self.level) && hold.buyer.0 == 0 && hold.deadline_ms <= TIME_MAX_MS;
         let has_valid_times = hold.deadline_ms > now_ms
             && hold.placed_at_ms <= now_ms
-            && (lifetime_ms <= u64::from(u32::MAX)
-                || may_be_reservation
-                || hold.deadline_ms == crate::bounds::PINNED_MS);
+            && (lifetime_ms <= u64::from(u32::MAX) || may_be_reservation || hold.deadline_ms == PINNED_MS);
         let is_valid = has_valid_times && !self.holds.contains(hold.id.0) && self.claim(&hold.seats, SeatState::Held);
         if is_valid {
             self.insert_hold(hold);

@@ -5,9 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use super::purposes::to_runs;
 use super::roles::Role;
-use super::runs::seats_of;
+use super::runs::{contains, seats_of, to_runs};
 use super::{Seating, SoldNumber};
 use crate::bounds::PINNED_MS;
 use crate::change::SeatState;
@@ -70,12 +69,6 @@ impl RevisedSeating {
     }
 }
 
-fn contains(sorted: &[SeatRun], SeatRef { section, seat }: SeatRef) -> bool {
-    let end = |run: &SeatRun| (run.section, run.first.saturating_add(run.count.into()));
-    let run = sorted.get(sorted.partition_point(|run| end(run) <= (section, seat)));
-    run.is_some_and(|run| run.section == section && run.first <= seat)
-}
-
 /// Returns the `seats` that are not among the `others`. Both are sorted.
 pub fn without(seats: &[SeatRun], others: &[SeatRun]) -> Vec<SeatRun> {
     to_runs(&Vec::from_iter(seats_of(seats).filter(|seat| !contains(others, *seat))))
@@ -114,8 +107,7 @@ impl Seating {
         }
         let pools = self.seats.layout.pools.iter().zip(&self.seats.tallies);
         let seated = pools.filter(|(pool, _)| self.is_withdrawn(pool.section));
-        let sections = self.withdrawn.sections.iter();
-        let standing = sections.filter_map(|it| Some(self.seats.general(*it)?.free()));
+        let standing = self.withdrawn.sections.iter().filter_map(|it| Some(self.seats.general(*it)?.free()));
         seated.map(|(_, [free, ..])| *free).chain(standing).fold(0, u32::saturating_add)
     }
 
@@ -137,7 +129,8 @@ impl Seating {
     /// Places all holds and orders in `venue`, which has at least the current seats. `moved` replaces their places.
     pub fn refit(
         &self,
-        (venue, inventory): (&Venue, &Inventory),
+        venue: &Venue,
+        inventory: &Inventory,
         retired: Vec<SeatRef>,
         blocked: &[SeatRef],
         moved: &BTreeMap<Owner, SeatRuns>,
@@ -155,7 +148,7 @@ impl Seating {
         for (owner, old, state) in self.owners() {
             let mut places = moved.get(&owner).unwrap_or(old).clone();
             if has_new_roles || places != *old {
-                match self.carry_over(&revised.new, (old, &places), state) {
+                match self.carry_over(&revised.new, old, &places, state) {
                     Ok(carried) => places = carried,
                     Err(section) => revised.refuse(owner, section),
                 }
@@ -216,12 +209,7 @@ impl Seating {
 
     /// Returns the places that make up the same tickets under the roles of `new`, or a section where none do. A pass
     /// may gain days. `old` has the places before any move.
-    fn carry_over(
-        &self,
-        new: &Seating,
-        (old, places): (&SeatRuns, &SeatRuns),
-        state: SeatState,
-    ) -> Result<SeatRuns, u16> {
+    fn carry_over(&self, new: &Seating, old: &SeatRuns, places: &SeatRuns, state: SeatState) -> Result<SeatRuns, u16> {
         let (heads, trip) = (self.primary_places(places), self.trip_of(places));
         let runs = heads.as_slice();
         let changed = runs.iter().find(|run| self.role(run.section) != new.role(run.section));
@@ -279,8 +267,7 @@ impl Seating {
 
     /// Refuses to take away places that the channels' guaranteed minimums still need.
     fn check_floors(&self, new: &Seating) -> Result<(), Rejection> {
-        let channels = self.rules.channels.iter();
-        let unused = channels.map(|it| it.floor.saturating_sub(self.channel_used(it.channel)));
+        let unused = self.rules.channels.iter().map(|it| it.floor.saturating_sub(self.channel_used(it.channel)));
         let promised = unused.fold(0, u32::saturating_add);
         if new.available_admissions() < promised.min(self.available_admissions()) {
             return Err(Rejection::RulesInvalid);

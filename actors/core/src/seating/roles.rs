@@ -142,13 +142,11 @@ impl SectionRoles {
     /// Returns the sections of a coach, leg by leg.
     pub(super) fn coach(&self, coach: usize) -> &[u16] {
         let line = self.inventory.line.as_ref();
-        let found = line.and_then(|line| line.coaches.get(coach));
-        found.map_or(&[], Vec::as_slice)
+        line.and_then(|line| line.coaches.get(coach)).map_or(&[], Vec::as_slice)
     }
 
     pub(super) fn corporate(&self, channel: ChannelId) -> Option<CorporateChannel> {
-        let mut all = self.inventory.corporate.iter().copied();
-        all.find(|terms| terms.channel == channel)
+        self.inventory.corporate.iter().copied().find(|terms| terms.channel == channel)
     }
 }
 

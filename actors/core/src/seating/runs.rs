@@ -29,6 +29,19 @@ pub(super) fn push_seats(sorted: &[SeatRef], runs: &mut Vec<SeatRun>) {
     }
 }
 
+pub(super) fn to_runs(sorted: &[SeatRef]) -> Vec<SeatRun> {
+    let mut runs = Vec::new();
+    push_seats(sorted, &mut runs);
+    runs
+}
+
+pub(super) fn contains(sorted: &[SeatRun], SeatRef { section, seat }: SeatRef) -> bool {
+    // Only the first run that does not end before the seat can contain it.
+    let end = |run: &SeatRun| (run.section, run.first.saturating_add(run.count.into()));
+    let run = sorted.get(sorted.partition_point(|run| end(run) <= (section, seat)));
+    run.is_some_and(|run| run.section == section && run.first <= seat)
+}
+
 /// Expands runs into individual seats.
 pub(super) fn seats_of(runs: &[SeatRun]) -> impl Iterator<Item = SeatRef> + '_ {
     runs.iter().flat_map(|run| {
@@ -77,8 +90,7 @@ impl Seats {
             if let Some(last) = joined.last_mut() {
                 let end = last.first.saturating_add(last.count.into());
                 if last.section == run.section && !is_general && run.first < end {
-                    let (section, seat) = (run.section, run.first);
-                    let seat = SeatRef { section, seat };
+                    let seat = SeatRef { section: run.section, seat: run.first };
                     return Err(Rejection::DuplicateSeat { seat });
                 }
                 if self.join(last, run) {

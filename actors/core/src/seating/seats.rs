@@ -192,8 +192,7 @@ impl Seats {
 
     /// Counts *orphans*: available seats whose neighbours are all taken, so that only a single buyer can use them.
     pub(crate) fn orphans(&self) -> u32 {
-        let stretches = self.layout.stretches.iter();
-        let multi_seat = stretches.filter(|stretch| stretch.len > 1);
+        let multi_seat = self.layout.stretches.iter().filter(|stretch| stretch.len > 1);
         multi_seat.map(|stretch| self.orphans_of(stretch)).fold(0, u32::saturating_add)
     }
 

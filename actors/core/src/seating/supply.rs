@@ -66,7 +66,7 @@ impl Seating {
                 category: *category,
                 is_seated: false,
                 is_accessible: false,
-                is_add_on: (self.roles.as_ref()).is_some_and(|roles| roles.is_add_on(section)),
+                is_add_on: self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section)),
                 available: self.seats.general(section)?.free(),
             }),
         });

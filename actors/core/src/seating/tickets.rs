@@ -87,8 +87,7 @@ impl SectionRoles {
     pub(super) fn expand(&self, heads: &[SeatRun], trip: Option<Trip>) -> Vec<SeatRun> {
         let of_head = |head: &SeatRun| {
             let head = *head;
-            let sections = self.sections_of(head.section, trip).into_iter();
-            sections.map(move |section| SeatRun { section, ..head })
+            self.sections_of(head.section, trip).into_iter().map(move |section| SeatRun { section, ..head })
         };
         heads.iter().flat_map(of_head).collect()
     }
@@ -181,7 +180,7 @@ impl Seating {
 
     /// Returns the multiple of the list price that a ticket costs.
     pub fn fare(&self, section: u16, trip: Option<Trip>) -> u16 {
-        let line = (self.roles.as_ref()).and_then(|roles| roles.inventory.line.as_ref());
+        let line = self.roles.as_ref().and_then(|roles| roles.inventory.line.as_ref());
         let fare = line.zip(self.trip_in(section, trip));
         fare.map_or(1, |(line, trip)| line.fare(trip))
     }
@@ -191,8 +190,7 @@ impl Seating {
         let Some(roles) = &self.roles else {
             return vec![head];
         };
-        let sections = roles.sections_of(head.section, trip).into_iter();
-        sections.map(|section| SeatRef { section, ..head }).collect()
+        roles.sections_of(head.section, trip).into_iter().map(|section| SeatRef { section, ..head }).collect()
     }
 
     /// Checks that the sorted places form a valid hold or order on their own.
@@ -278,7 +276,6 @@ impl Seating {
         let roles = self.roles.as_ref();
         let mut sections = places.as_slice().iter().map(|run| run.section);
         let is_composed = |section: &u16| roles.is_some_and(|roles| *roles.role(*section) != Role::Plain);
-        let composed = sections.find(is_composed);
-        composed.map_or(Ok(()), |section| Err(Rejection::NotWhole { section }))
+        sections.find(is_composed).map_or(Ok(()), |section| Err(Rejection::NotWhole { section }))
     }
 }

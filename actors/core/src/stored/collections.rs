@@ -2,12 +2,11 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 
-use super::Stored;
+use super::{Stored, put_list};
 
 impl<T: Stored> Stored for VecDeque<T> {
     fn put(&self, out: &mut Vec<u8>) {
-        (self.len() as u32).put(out);
-        self.iter().for_each(|item| item.put(out));
+        put_list(self.iter(), out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
@@ -17,13 +16,12 @@ impl<T: Stored> Stored for VecDeque<T> {
 
 impl<T: Stored + Ord> Stored for BTreeSet<T> {
     fn put(&self, out: &mut Vec<u8>) {
-        (self.len() as u32).put(out);
-        self.iter().for_each(|item| item.put(out));
+        put_list(self.iter(), out);
     }
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         let items = Vec::<T>::take(bytes)?;
-        (items.is_sorted_by(|a, b| a < b)).then(|| items.into_iter().collect())
+        items.is_sorted_by(|a, b| a < b).then(|| items.into_iter().collect())
     }
 }
 
@@ -38,6 +36,6 @@ impl<K: Stored + Ord, V: Stored> Stored for BTreeMap<K, V> {
 
     fn take(bytes: &mut &[u8]) -> Option<Self> {
         let rows = Vec::<(K, V)>::take(bytes)?;
-        (rows.is_sorted_by(|a, b| a.0 < b.0)).then(|| rows.into_iter().collect())
+        rows.is_sorted_by(|a, b| a.0 < b.0).then(|| rows.into_iter().collect())
     }
 }

@@ -87,13 +87,11 @@ impl Segment {
     }
 
     fn bucket(&self, at: usize) -> Option<&Bucket> {
-        let block = self.blocks.get(at >> BLOCK_BITS)?;
-        block.get(at & ((1 << BLOCK_BITS) - 1))
+        self.blocks.get(at >> BLOCK_BITS)?.get(at & ((1 << BLOCK_BITS) - 1))
     }
 
     fn bucket_mut(&mut self, at: usize) -> Option<&mut Bucket> {
-        let block = self.blocks.get_mut(at >> BLOCK_BITS)?;
-        block.get_mut(at & ((1 << BLOCK_BITS) - 1))
+        self.blocks.get_mut(at >> BLOCK_BITS)?.get_mut(at & ((1 << BLOCK_BITS) - 1))
     }
 
     /// Returns the first bucket to probe. It scales bits 24 to 55 of the hash, because the top 8 select the segment.

@@ -157,8 +157,7 @@ impl Lane {
 
     /// Returns a visitor's place, or `None` before the shuffle.
     pub(super) fn place(&self, number: u32) -> Option<u32> {
-        let shuffle = self.shuffle?;
-        Some(shuffle.place(self.members.rank(number)))
+        Some(self.shuffle?.place(self.members.rank(number)))
     }
 
     /// Counts the visitors who are waiting ahead of `place`.
@@ -194,8 +193,7 @@ impl Lane {
         let turns = half_turns
             .saturating_mul(self.weight.unsigned_abs())
             .checked_div(other.weight.unsigned_abs().saturating_mul(2));
-        let turns = turns.and_then(|turns| u32::try_from(turns).ok());
-        turns.unwrap_or(u32::MAX).min(self.waiting)
+        turns.and_then(|turns| u32::try_from(turns).ok()).unwrap_or(u32::MAX).min(self.waiting)
     }
 
     /// Replays an admission during a restore. Returns `false` if it is out of order, unless the visitor had been

@@ -21,7 +21,7 @@ pub struct RoomState {
     pub phase: RoomPhase,
     pub is_paused: bool,
     pub is_closed: bool,
-    /// See `WaitingRoom::with_own_keys`.
+    /// See `WaitingRoom::with_partner_scoped_keys`.
     pub own_keys: bool,
     /// A public random value that is mixed into the seed of the shuffle.
     pub beacon: Option<Hash>,

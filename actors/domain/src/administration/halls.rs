@@ -54,37 +54,15 @@ impl Hall {
 }
 
 impl Halls {
-    /// Saves the next version. If two editors start from the same one, only the first succeeds.
-    pub(crate) fn save(&mut self, hall: &Hall) -> Result<(), Rejection> {
-        let current = self.by_id.get(&hall.id);
-        if current.is_some_and(|it| it.is_same_save(hall)) {
-            return Ok(());
-        }
-        if hall.version.checked_sub(1) != Some(current.map_or(0, |it| it.version)) {
-            return Err(CHANGED);
-        }
-        let others = self.by_id.values().filter(|it| it.id != hall.id);
-        if others.chain([hall]).map(Hall::counted_bytes).sum::<u64>() > QUOTA_BYTES.into() {
-            return Err(QUOTA_EXCEEDED);
-        }
-        self.insert(hall);
-        Ok(())
-    }
-
     pub(crate) fn insert(&mut self, hall: &Hall) {
         self.by_id.insert(hall.id.clone(), hall.clone());
-    }
-
-    pub(crate) fn remove(&mut self, id: &str) {
-        self.by_id.remove(id);
     }
 
     /// Returns the halls that were saved or deleted between this state and a later one.
     pub(crate) fn changed_in<'a>(&'a self, later: &'a Halls) -> impl Iterator<Item = &'a Hall> {
         let is_saved = |it: &&Hall| !it.is_adopted && self.by_id.get(&it.id) != Some(*it);
         let is_deleted = |it: &&Hall| !later.by_id.contains_key(&it.id);
-        let saved = later.by_id.values().filter(is_saved);
-        saved.chain(self.by_id.values().filter(is_deleted))
+        later.by_id.values().filter(is_saved).chain(self.by_id.values().filter(is_deleted))
     }
 }
 
@@ -115,7 +93,6 @@ impl Query for ListHalls {
             let listed = Hall { content: Arc::default(), ..hall.clone() };
             (listed, hall.counted_bytes())
         };
-        let halls = organiser.halls.by_id.values();
-        halls.map(row).collect()
+        organiser.halls.by_id.values().map(row).collect()
     }
 }

@@ -166,9 +166,12 @@ impl Imports {
         self.current.as_ref().filter(|import| import.id == id && import.is_committed.is_none())
     }
 
+    pub(crate) fn staged_items(&self) -> impl Iterator<Item = &Item> {
+        self.current.iter().flat_map(|import| &import.batches).flat_map(|batch| batch.iter())
+    }
+
     pub(crate) fn pinned_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
-        let batches = self.current.iter().flat_map(|import| &import.batches);
-        batches.flat_map(|batch| batch.iter()).filter_map(|item| match item {
+        self.staged_items().filter_map(|item| match item {
             Item::Order { order } => Some((order.hold(), order.partner)),
             _ => None,
         })

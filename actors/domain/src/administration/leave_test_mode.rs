@@ -8,7 +8,6 @@ use onsale_core::rejection::{Phase, Rejection};
 use crate::command::service::{SeatsResult, no_seats};
 use crate::command::{Command, Request};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn leave_test_mode(
@@ -20,16 +19,14 @@ impl Sale {
         if !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         self.check_no_import()?;
 
         self.changing = true;
         self.withdraw_from_baskets();
         self.release_all_holds(request, changes);
         let ends_transfers = self.has(Feature::PracticeTransfers);
-        self.orders.end_test_payments(self.hash_seed, ends_transfers);
+        self.orders.end_test_payments(ends_transfers);
         // Force a phase in which `reopen_sale` can reset the sale. The final phase is set below.
         self.phase = Phase::Open;
         let reset = self.reopen_sale(changes);
@@ -66,8 +63,7 @@ impl Sale {
     }
 
     fn release_all_holds(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
-        let holds = self.seating.holds();
-        let holds = Vec::from_iter(holds.map(|hold| (hold.id, hold.partner, hold.channel)));
+        let holds = Vec::from_iter(self.seating.holds().map(|hold| (hold.id, hold.partner, hold.channel)));
         for (hold, partner, channel) in holds {
             let release =
                 Request { partner, channel, key: request.key, hash: 0, command: Command::ReleaseHold { hold } };

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_core::rejection::Rejection;
-use onsale_core::stored::Stored;
+use onsale_core::stored_empty;
 
 use crate::event::policy::Policy;
 use crate::event::queries::EventQuery;
@@ -13,13 +13,7 @@ use crate::sale::Sale;
 /// Returns the holders of the event's accounts, and its policy.
 pub struct GetPolicy;
 
-impl Stored for GetPolicy {
-    fn put(&self, _: &mut Vec<u8>) {}
-
-    fn take(_: &mut &[u8]) -> Option<Self> {
-        Some(GetPolicy)
-    }
-}
+stored_empty!(GetPolicy);
 
 impl EventQuery for GetPolicy {
     const NUMBER: u32 = 225;

@@ -10,7 +10,7 @@ use onsale_core::rejection::{Phase, Rejection};
 
 use crate::money::ledger::Cause;
 use crate::sale::Sale;
-use crate::sale::after_sale::{AfterSale, AfterSaleState};
+use crate::sale::after_sale::{AfterSale, AfterSaleHeader, AfterSaleState};
 
 impl Sale {
     pub(crate) fn reopen_sale(&mut self, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
@@ -56,35 +56,29 @@ impl Sale {
         if self.phase != Phase::Open {
             self.set_phase(Phase::Open, changes);
         }
-        let seats = runs.iter().map(|run| u32::from(run.count));
-        let seats = seats.fold(0, u32::saturating_add);
+        let seats = runs.iter().map(|run| u32::from(run.count)).fold(0, u32::saturating_add);
         self.emit(changes, Fact::SaleReopened { seats });
         Ok(self.done(0, SeatRuns::default()))
     }
 
     /// Resets the after-sale state except for settings and imports. The new ledger opens with the providers' balances.
     fn reopen_after_sale(&mut self) {
-        let policy = self.after_sale.header.policies.pop();
-        let schedule = self.after_sale_header().schedule;
-        // Keep the records of imports, because other events may still query their outcome.
-        let imports = self.after_sale_header().imports.clone();
-        let default_email = self.after_sale_header().default_email.clone();
-        let room_options = self.after_sale_header().room_options.clone();
+        // Imports are kept because other events may still query their outcome.
+        let AfterSaleHeader { mut policies, schedule, imports, default_email, room_options, .. } =
+            core::mem::take(&mut self.after_sale.header);
+        let header = AfterSaleHeader { schedule, imports, default_email, room_options, ..AfterSaleHeader::default() };
         // Keep the ledger's numbering of custodians. Otherwise the loop below would number them in the order in
         // which it happens to visit the payments.
-        let state = AfterSaleState { custodians: self.ledger().custodians().to_vec(), ..AfterSaleState::default() };
+        let state =
+            AfterSaleState { header, custodians: self.ledger().custodians().to_vec(), ..AfterSaleState::default() };
         *self.after_sale = AfterSale::new(self.hash_seed, state);
-        self.after_sale.header.schedule = schedule;
-        self.after_sale.header.imports = imports;
-        self.after_sale.header.default_email = default_email;
-        self.after_sale.header.room_options = room_options;
         self.sync_positions();
-        if let Some((_, policy)) = policy {
+        if let Some((_, policy)) = policies.pop() {
             self.put_policy(policy);
         }
         // Payments outlive the reset, so carry their balances over, and charge the difference to the organiser.
         for payment in self.orders.payments().into_iter().flat_map(Payments::all) {
-            self.after_sale.ledger.draft_cash(payment, 1);
+            self.after_sale.ledger.draft_charges(payment, &payment.charges, 1);
         }
         self.after_sale.ledger.draft_loss();
         self.reset_holders();

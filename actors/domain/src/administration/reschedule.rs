@@ -38,8 +38,7 @@ impl Sale {
     }
 
     pub(crate) fn directory_version(&self) -> u64 {
-        let entry = self.extensions.directory_entry.as_ref();
-        entry.map_or(0, |it| it.version)
+        self.extensions.directory_entry.as_ref().map_or(0, |it| it.version)
     }
 
     pub(crate) fn put_directory_entry(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {

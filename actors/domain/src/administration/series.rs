@@ -3,7 +3,7 @@
 //! A date *overrides* a detail if its own value differs. When the series replaces a value, the dates that still have it
 //! follow. Every message carries the whole versioned target, so a date that missed some catches up with the next.
 //!
-//! Values, edits and reports are opaque here. `series_inbox` is the other end, in each date.
+//! Values, edits and reports are opaque here. `inbox` is the other end, in each date.
 
 mod change_series;
 mod finish_series_update;
@@ -103,6 +103,13 @@ stored!(Series: details dates);
 stored!(SeriesTable: all edits);
 stored!(SeriesChange: id series dates initial set is_move request selected);
 
+#[derive(PartialEq)]
+enum Sending {
+    First,
+    /// The date may already have the update.
+    Again,
+}
+
 fn hash(name: &str, value: &str) -> u128 {
     hash_key((name.to_owned(), value.to_owned()).to_bytes())
 }
@@ -162,7 +169,7 @@ impl Query for GetReports {
 
 impl Sale {
     /// Starts to change an organiser's series.
-    fn series_mut(&mut self) -> Option<&mut SeriesTable> {
+    pub(crate) fn series_mut(&mut self) -> Option<&mut SeriesTable> {
         Some(Arc::make_mut(&mut self.organiser_mut().ok()?.series))
     }
 
@@ -189,7 +196,7 @@ impl Sale {
         }
         let details = Arc::clone(&series.details);
         for date in outdated {
-            self.send_series_update(date, &details, None, true);
+            self.send_series_update(date, &details, None, Sending::Again);
         }
     }
 
@@ -216,10 +223,10 @@ impl Sale {
         }
         let details = Arc::clone(&series.details);
         for date in selected.iter() {
-            self.send_series_update(*date, &details, Some(&received), true);
+            self.send_series_update(*date, &details, Some(&received), Sending::Again);
         }
         for date in outdated {
-            self.send_series_update(date, &details, None, true);
+            self.send_series_update(date, &details, None, Sending::Again);
         }
     }
 
@@ -235,40 +242,26 @@ impl Sale {
             let dates = reports.keys().copied().filter(|date| series.dates.contains(date));
             let sent = ReceivedEdit { edit: edit.clone(), selected: Arc::new(dates.collect()) };
             for date in sent.selected.iter() {
-                self.send_series_update(*date, &series.details, Some(&sent), true);
+                self.send_series_update(*date, &series.details, Some(&sent), Sending::Again);
             }
         }
         for series in table.all.values().filter(|it| it.details.version > 0) {
             for date in &series.dates {
-                self.send_series_update(*date, &series.details, None, true);
+                self.send_series_update(*date, &series.details, None, Sending::Again);
             }
         }
     }
 
-    /// Forgets a deleted date. A series ends with its last one.
-    pub(crate) fn forget_series_date(&mut self, date: SaleId) {
-        let Some(table) = self.series_mut() else {
-            return;
-        };
-        table.all.retain(|_, series| {
-            series.dates.remove(&date);
-            !series.dates.is_empty()
-        });
-        for report in table.edits.iter_mut().filter_map(|it| it.reports.get_mut(&date)) {
-            report.get_or_insert_default();
-        }
-    }
-
-    pub(crate) fn send_series_update(
+    fn send_series_update(
         &mut self,
         date: SaleId,
         details: &Arc<SeriesDetails>,
         sent: Option<&ReceivedEdit>,
-        is_restated: bool,
+        sending: Sending,
     ) {
         let (details, edit) = (Arc::clone(details), sent.map(|it| it.edit.clone()));
         let shared = sent.filter(|it| it.selected.len() <= RESTATED_DATES_MAX && self.has(Feature::RestatedEdits));
         let selected = shared.map(|it| Arc::clone(&it.selected)).unwrap_or_default();
-        self.send(date, Message::SeriesUpdate { details, edit, is_restated, selected });
+        self.send(date, Message::SeriesUpdate { details, edit, is_restated: sending == Sending::Again, selected });
     }
 }

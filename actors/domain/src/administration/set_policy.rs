@@ -7,7 +7,6 @@ use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, check_len, no_seats};
-use crate::event::options::EventOptions;
 use crate::event::policy::Policy;
 use crate::event::schedule::Timetable;
 use crate::sale::Sale;
@@ -18,10 +17,10 @@ pub(crate) const VERSIONS_MAX: usize = 256;
 impl Sale {
     /// Checks everything but whether the inventory fits the venue and its tickets.
     pub(crate) fn check_policy(&self, policy: &Arc<Policy>) -> Result<(), Rejection> {
-        if self.membership_plan().is_some() && !crate::promotions::memberships::suits_plan(policy) {
-            return Err(Rejection::RulesInvalid);
-        }
-        if !policy.is_sound() || !self.allows_slots_of(policy) {
+        if self.membership_plan().is_some() && !crate::promotions::memberships::suits_plan(policy)
+            || !policy.is_sound()
+            || !self.allows_slots_of(policy)
+        {
             return Err(Rejection::RulesInvalid);
         }
         if self.policy() == policy {
@@ -41,8 +40,7 @@ impl Sale {
                 self.seating.set_roles(roles);
             }
             Err(Rejection::InventoryInUse) if self.has(Feature::PlanRevisions) => {
-                let plan = (&*self.venue, &policy.inventory);
-                let revised = self.seating.refit(plan, Vec::new(), &[], &BTreeMap::new())?;
+                let revised = self.seating.refit(&self.venue, &policy.inventory, Vec::new(), &[], &BTreeMap::new())?;
                 // Only `RevisePlan` can give sold passes another day, because watchers must resynchronise.
                 if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty() {
                     return Err(Rejection::InventoryInUse);
@@ -54,14 +52,6 @@ impl Sale {
         }
         self.put_policy(Arc::clone(policy));
         no_seats()
-    }
-
-    /// Carries out `SetPolicyWithOptions`. Unlike `SetPolicy`, it leaves unpaid orders the terms of their checkout.
-    pub(crate) fn replace_policy(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> SeatsResult {
-        let replaced = Arc::clone(self.policy());
-        let done = self.set_policy_with_options(policy, options)?;
-        self.keep_checkout_terms(&replaced);
-        Ok(done)
     }
 
     pub(crate) fn put_policy(&mut self, policy: Arc<Policy>) {

@@ -16,8 +16,7 @@ impl Service {
         if options == EventOptions::default() {
             Service::SetPolicy { policy }
         } else {
-            let options = Arc::new(options);
-            Service::SetPolicyWithOptions { policy, options }
+            Service::SetPolicyWithOptions { policy, options: Arc::new(options) }
         }
     }
 }
@@ -32,6 +31,14 @@ impl Sale {
             self.changing = true;
             self.extensions.options = Arc::clone(options);
         }
+        Ok(done)
+    }
+
+    /// Carries out `SetPolicyWithOptions`. Unlike `SetPolicy`, it leaves unpaid orders the terms of their checkout.
+    pub(crate) fn replace_policy(&mut self, policy: &Arc<Policy>, options: &Arc<EventOptions>) -> SeatsResult {
+        let replaced = Arc::clone(self.policy());
+        let done = self.set_policy_with_options(policy, options)?;
+        self.keep_checkout_terms(&replaced);
         Ok(done)
     }
 }

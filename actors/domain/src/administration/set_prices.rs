@@ -66,7 +66,7 @@ impl Sale {
                 prices.abridge_for(list);
             }
         }
-        self.orders.put_prices(list, self.hash_seed, &self.seating);
+        self.orders.put_prices(list, &self.seating);
         self.index_entry();
         Ok(self.done(0, SeatRuns::default()))
     }

@@ -6,7 +6,6 @@ use onsale_core::change::Change;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::event::schedule::Schedule;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
@@ -19,19 +18,16 @@ impl Sale {
 
     pub(crate) fn put_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
         self.changing = true;
-        let stored = &mut self.after_sale.header.schedule;
-        let before = stored.replace(schedule).unwrap_or_default();
-        // `moves` counts the changes of date or venue. Offer refunds if there is a new one, and buyers are affected.
-        if schedule.moves > before.moves
-            && (self.orders_placed() > 0 || self.seating.holds_len() > 0)
-            && self.after_sale_header().status != EventStatus::Cancelled
-        {
+        let before = self.after_sale.header.schedule.replace(schedule).unwrap_or_default();
+        // `moves` counts the changes of date or venue.
+        let has_moved = schedule.moves > before.moves;
+        if has_moved && (self.orders_placed() > 0 || self.seating.holds_len() > 0) && !self.is_event_cancelled() {
             self.offer_refunds(schedule.starts_at_ms.unwrap_or(0), schedule.refund_until_ms);
         }
-        if schedule.moves > before.moves {
+        if has_moved {
             self.feed_date_change(schedule.moves);
         }
-        self.reschedule_payments(schedule.moves > before.moves, changes);
+        self.reschedule_payments(has_moved, changes);
         self.reschedule_reservations(before.starts_at_ms, changes);
         self.open_if_due(changes);
         no_seats()

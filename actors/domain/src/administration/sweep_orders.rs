@@ -15,7 +15,7 @@ use crate::command::service::{SeatsResult, no_seats};
 use crate::money::ledger::Cause;
 use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, LeaseStage, ReversalReason};
+use crate::sale::after_sale::{LeaseStage, ReversalReason};
 
 /// The most items of each kind that one command processes.
 const BATCH_MAX: u32 = 250;
@@ -31,7 +31,7 @@ impl Sale {
                 Some(order) => {
                     // An order that has ended may still hold money that cancelling the event refunds.
                     self.sweep_premium(order);
-                    if self.after_sale_header().status == EventStatus::Cancelled {
+                    if self.is_event_cancelled() {
                         self.release_withheld(order);
                     }
                 }
@@ -57,8 +57,7 @@ impl Sale {
     /// of resales.
     fn sweep_premium(&mut self, order: OrderId) {
         let premium = self.premium(order);
-        if self.has(Feature::ResalePremiums) && self.after_sale_header().status == EventStatus::Cancelled && premium > 0
-        {
+        if self.has(Feature::ResalePremiums) && self.is_event_cancelled() && premium > 0 {
             let mut reversal = self.begin_reversal(order, ReversalReason::Imposed);
             reversal.repay_premium(premium);
             self.reverse(reversal);
@@ -68,7 +67,7 @@ impl Sale {
 
     /// Notifies a paid order of the postponement or cancellation. A cancellation also refunds it.
     fn sweep(&mut self, order: OrderId, changes: &mut Vec<Change>) {
-        if self.after_sale_header().status != EventStatus::Cancelled {
+        if !self.is_event_cancelled() {
             self.notify_recipients(order, |place| OutboxTopic::GiftMoved { place });
             return self.notify(order, OutboxTopic::EventMoved);
         }

@@ -35,7 +35,7 @@ impl Sale {
         self.with_reversal_note(cmd.order, cmd.note.as_ref(), |sale| {
             sale.with_till_entries(&cmd.tender, Purpose::Exchange, &orders, |sale| {
                 sale.with_house_seats(&house_seats, changes, |sale, changes| {
-                    Ok(sale.execute_deal(deal, (cmd.new_order, new), &cmd.payment, changes))
+                    Ok(sale.execute_deal(deal, cmd.new_order, new, &cmd.payment, changes))
                 })
             })
         })

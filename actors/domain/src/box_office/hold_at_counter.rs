@@ -63,13 +63,13 @@ impl Sale {
                 SaleAction::Counter
             };
             let pick = |sale: &mut Sale, old_price: Option<&Price>| {
-                sale.with_open_entry_for(mode, &cmd, sale.now_ms, |sale, cmd| {
+                sale.with_open_entry(mode, &cmd, sale.now_ms, |sale, cmd| {
                     sale.pick_cart(request, cmd, cart, is_exempt, old_price)
                 })
             };
             let Some(old) = &old else {
-                let (terms, picked) = pick(sale, None)?;
-                let done = sale.hold_picked(request, &cmd, terms, picked, changes);
+                let (terms, (picked, price)) = pick(sale, None)?;
+                let done = sale.hold_picked(request, &cmd, terms, picked, price, changes);
                 return Ok(done.seats);
             };
             let done = sale.replace_contents(old, changes, |sale, old_price| Ok(pick(sale, old_price)?.1))?;

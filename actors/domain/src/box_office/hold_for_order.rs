@@ -14,7 +14,8 @@ impl Sale {
     pub(crate) fn hold_for_order(
         &mut self,
         request: &Request<'_>,
-        (order, hold): (OrderId, HoldId),
+        order: OrderId,
+        hold: HoldId,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {

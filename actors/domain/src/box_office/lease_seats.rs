@@ -40,9 +40,7 @@ impl Sale {
         // The order is placed through a temporary hold with an anonymous buyer.
         let id = HoldId(order.0);
         let hold = self.transient_hold(id, BuyerId(0), request.partner, request.channel);
-        if self.seating.hold(hold.id).is_some() {
-            return Err(Rejection::HoldIdInUse);
-        }
+        self.check_new_hold_id(hold.id)?;
         let places = self.check_exact_seats(&hold, seats)?;
         self.seating.check_single(&places)?;
         self.check_sellable(&places, &[], request.channel)?;
@@ -59,7 +57,7 @@ impl Sale {
         let held = self.hold_exact_seats(hold, &places, price, changes)?;
 
         let reference = PaymentReference::new(b"lease").unwrap_or_default();
-        let sold = self.sell(held, (order, new), &reference, changes);
+        let sold = self.sell(held, order, new, &reference, changes);
         // The lease lasts for as long as any of its tickets may be sold.
         let ends = self.sale_ends_ms(order, until_ms);
         let lease = Lease {

@@ -23,6 +23,14 @@ use crate::orders::till::{Purpose, Tender};
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
 
+/// A hold that a clerk sells as `order`, and how it is paid.
+pub(crate) struct CounterSale<'a> {
+    pub hold: HoldId,
+    pub order: OrderId,
+    pub payment: &'a PaymentReference,
+    pub tender: &'a Tender,
+}
+
 impl Sale {
     /// Returns the number of group-buying tickets in a counter's cart, and how many it needs, if it has any. Its buyer
     /// is anonymous and cannot join a group later, so the group must buy together. Free tickets need no group.
@@ -43,8 +51,7 @@ impl Sale {
     pub(crate) fn sell_at_counter(
         &mut self,
         request: &Request<'_>,
-        (hold, order): (HoldId, OrderId),
-        (payment, tender): (&PaymentReference, &Tender),
+        CounterSale { hold, order, payment, tender }: CounterSale<'_>,
         voucher: Option<(u128, i64)>,
         contact: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
@@ -67,7 +74,7 @@ impl Sale {
                 let request = Request { partner, ..request.clone() };
                 sale.make_deal(&request, &deal, changes)?
             } else {
-                sale.sell(held.sold_by(partner), (order, new), payment, changes).seats
+                sale.sell(held.sold_by(partner), order, new, payment, changes).seats
             };
             if group.is_some() {
                 sale.end_group_wait(order, GroupStage::Complete);

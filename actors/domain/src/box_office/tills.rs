@@ -11,16 +11,11 @@ use std::sync::Arc;
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::rejection::{Phase, Rejection};
 use onsale_core::stored;
-use onsale_core::stored::Stored as _;
 
 use crate::sale::organiser::{Organiser, Query};
 
-const OPEN_MAX: usize = 200;
-const STEPS_MAX: usize = 100;
-const CHANGE_BYTES_MAX: usize = 4 << 10;
 /// The most events that a closing lists. Each takes 12 bytes.
 pub const COUNTED_EVENTS_MAX: usize = 1_000;
-const COUNTED_BYTES_MAX: usize = 16 << 10;
 const CHUNK_MAX: usize = 512;
 
 pub const INVALID: Rejection = Rejection::KeyReused;
@@ -118,8 +113,7 @@ impl Tills {
     }
 
     pub fn sessions(&self) -> impl Iterator<Item = &Arc<Session>> {
-        let closed = self.closed.values().flat_map(|it| it.sessions.values());
-        closed.chain(self.open.values())
+        self.closed.values().flat_map(|it| it.sessions.values()).chain(self.open.values())
     }
 
     /// Returns the sessions with a note that were closed before a time.
@@ -139,44 +133,6 @@ impl Tills {
                 Arc::make_mut(session).steps.iter_mut().for_each(|step| step.note.clear());
             }
         }
-    }
-
-    /// Appends the only step of `change` to its session. A retry changes nothing.
-    pub(crate) fn append(&mut self, change: &Session) -> Result<(), Rejection> {
-        let bytes_max = |step: &Step| if step.counted.is_some() { COUNTED_BYTES_MAX } else { CHANGE_BYTES_MAX };
-        let step = match change.steps.as_slice() {
-            [step] if change.to_bytes().len() <= bytes_max(step) => step,
-            _ => return Err(INVALID),
-        };
-        let is_retry = |it: &Step| (it.call, it.action, it.amount) == (step.call, step.action, step.amount);
-        let full = |max: usize| Err(Rejection::TooMuchToKeep { max: max as u32 });
-        let session = match (self.get(change.id), step.action) {
-            (Some(stored), _) if stored.steps.iter().any(is_retry) => return Ok(()),
-            (None, Action::Open) => {
-                let mut open = self.open.values();
-                if open.any(|it| it.name.eq_ignore_ascii_case(&change.name)) {
-                    return Err(NAME_IN_USE);
-                }
-                if self.open.len() >= OPEN_MAX {
-                    return full(OPEN_MAX);
-                }
-                change.clone()
-            }
-            (None, _) | (_, Action::Open) => return Err(INVALID),
-            (Some(stored), _) if stored.closing().is_some() => return Err(CLOSED),
-            // The opening does not count towards the limit, and a full session can still be closed.
-            (Some(stored), Action::Join | Action::MoveCash) if stored.steps.len() > STEPS_MAX => {
-                return full(STEPS_MAX);
-            }
-            (Some(stored), _) => {
-                let mut session = Session::clone(stored);
-                session.steps.reserve_exact(1);
-                session.steps.push(step.clone());
-                session
-            }
-        };
-        self.merge(&Arc::new(session));
-        Ok(())
     }
 
     /// Stores a session, unless the stored one is closed or has as many steps. Returns whether it did.
@@ -226,8 +182,7 @@ impl Query for CurrentSession {
     type Output = Option<Arc<Session>>;
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
-        let open = organiser.tills.open.values();
-        let joined = open.filter(|it| it.joined_ms(&self.clerk).is_some());
+        let joined = organiser.tills.open.values().filter(|it| it.joined_ms(&self.clerk).is_some());
         joined.max_by_key(|it| it.joined_ms(&self.clerk)).cloned()
     }
 }

@@ -2,7 +2,7 @@
 
 macro_rules! commands {
     (
-        |$sale:ident, $request:ident, $partner:ident, $changes:ident|
+        |$sale:ident, $request:ident, $partner:ident, $now_ms:ident, $changes:ident|
         $(
             $number:literal $kind:ident $name:literal $by:ident $seats:ident $retry:ident $load:ident $level:literal
             $( =>
@@ -72,7 +72,7 @@ macro_rules! commands {
             }
 
             pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> SeatsResult {
-                let $partner = $request.partner;
+                let ($partner, $now_ms) = ($request.partner, $sale.now_ms);
                 match self {
                     $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $apply, )?)*
                 }

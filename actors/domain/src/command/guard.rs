@@ -65,10 +65,10 @@ impl Sale {
 
     /// Refuses while any season ticket is being bought or cancelled, or an exchange has pinned a cart.
     pub(crate) fn check_seasons_idle(&self) -> Result<(), Rejection> {
-        if !self.basket_holds().is_empty() {
-            return Err(Rejection::SeasonUnderWay);
-        }
-        if self.seasons.iter().any(|it| !it.is_idle()) || self.exchange_holds().next().is_some() {
+        if !self.basket_holds().is_empty()
+            || self.seasons.iter().any(|it| !it.is_idle())
+            || self.exchange_holds().next().is_some()
+        {
             return Err(Rejection::SeasonUnderWay);
         }
         Ok(())

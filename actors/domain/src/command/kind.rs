@@ -92,9 +92,7 @@ impl CommandKind {
         let has_pass = matches!(self, CommandKind::PlaceHoldWithPass | CommandKind::PlaceHoldWithToken);
         matches!(self.about().seats, SeatEffect::Takes) && !has_pass
     }
-}
 
-impl CommandKind {
     /// Returns whether an organiser accepts the command. Numbers 181 to 219 belong to the protocol and to organisers.
     pub(crate) fn is_for_organisers(self) -> bool {
         use CommandKind::*;

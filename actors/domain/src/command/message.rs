@@ -221,7 +221,7 @@ impl Sale {
                 self.receive_basket_update(to, &basket, update, changes);
             }
             Message::BankShare { id, currency, share, booked_on } => {
-                self.receive_bank_share((from, id), currency, share, booked_on, changes)
+                self.receive_bank_share(from, id, currency, share, booked_on, changes)
             }
             Message::BankShareRefused { id, share } => self.reopen_booking(id, &share),
             Message::OpenDebits { order, debits } => self.receive_open_debits(from, order, debits),
@@ -239,11 +239,11 @@ impl Sale {
             Message::ReverseOrphan { id } => self.reverse_orphan(id, changes),
             Message::PayBy { order, until_ms } => self.receive_pay_by(order, until_ms, changes),
             Message::SeasonShares { shares } => self.receive_season_shares(from, &shares),
-            Message::SeasonRefunds { order, amount } => self.receive_season_refunds(order, (from, to), amount),
+            Message::SeasonRefunds { order, amount } => self.receive_season_refunds(order, from, to, amount),
             Message::LostSeasonPart { part, rest } => self.receive_lost_season_part(part, &rest),
             Message::SeasonDispute { order, status } => self.note_dispute(order, from, status),
-            Message::SeasonKey { key, events } => self.receive_season_key((from, to), key, events),
-            Message::SeasonCards { first, cards } => self.receive_season_cards((first, to), cards),
+            Message::SeasonKey { key, events } => self.receive_season_key(from, to, key, events),
+            Message::SeasonCards { first, cards } => self.receive_season_cards(first, to, cards),
             Message::RevokeRenewalCodes { email_changes } => {
                 self.receive_revoked_renewal_codes(&email_changes);
             }
@@ -289,7 +289,9 @@ impl Sale {
     /// Ends everything that waits for a peer which does not exist.
     pub(crate) fn forget_peer(&mut self, peer: SaleId, changes: &mut Vec<Change>) {
         self.abandon_transactions(peer, changes);
-        self.forget_series_date(peer);
+        if let Some(series) = self.series_mut() {
+            let _never_refused = series.leave_series(peer);
+        }
         self.abandon_shares(peer);
         self.forget_card_peer(peer);
         self.forget_offer_event(peer);

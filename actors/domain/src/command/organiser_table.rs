@@ -2,15 +2,16 @@
 
 /// Declares the given commands, followed by an organiser's.
 macro_rules! with_organiser_commands {
-    (|$sale:ident, $request:ident, $partner:ident, $changes:ident| $($rows:tt)*) => { commands! {
-        |$sale, $request, $partner, $changes|
+    (|$sale:ident, $request:ident, $partner:ident, $now_ms:ident, $changes:ident| $($rows:tt)*) => { commands! {
+        |$sale, $request, $partner, $now_ms, $changes|
         $($rows)*
         199 ChangeSeries "change_series" Operator Neither Repeated Other 4 =>
             { change: Box<crate::administration::series::SeriesChange> }
             seasons: Ok(()), apply: $sale.change_series(change);
         201 LeaveSeries "leave_series" Operator Neither Repeated Other 4 =>
             { date: SaleId }
-            seasons: Ok(()), apply: $sale.leave_series(*date);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.series).leave_series(*date);
         188 FileInvoices "file_invoices" Leader Neither Repeated Other 4 =>
             { filing: Box<crate::money::invoicing::archive::Filing> }
             seasons: Ok(()), apply: $sale.file_invoices(filing);
@@ -22,13 +23,16 @@ macro_rules! with_organiser_commands {
             seasons: Ok(()), apply: $sale.set_zero_rate_reason(reason);
         190 AppendToTill "append_to_till" Operator Neither Repeated Other 4 =>
             { change: Box<Session> }
-            seasons: Ok(()), apply: $sale.organiser_mut()?.append_to_till(change);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.tills).append_to_till(change);
         191 PutHall "put_hall" Operator Neither Repeated Other 4 =>
             { hall: Box<Hall> }
-            seasons: Ok(()), apply: $sale.organiser_mut()?.put_hall(hall);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.halls).put_hall(hall);
         192 RemoveHall "remove_hall" Operator Neither Repeated Other 4 =>
             { id: String }
-            seasons: Ok(()), apply: $sale.organiser_mut()?.remove_hall(id);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.halls).remove_hall(id);
         193 AdoptRecords "adopt_records" Leader Neither Repeated Other 4 =>
             { sessions: Vec<Arc<Session>>, halls: Vec<Hall>, is_last: bool }
             seasons: Ok(()), apply: $sale.organiser_mut()?.adopt_records(sessions, halls, *is_last);
@@ -40,10 +44,12 @@ macro_rules! with_organiser_commands {
             seasons: Ok(()), apply: $sale.erase_customers(update);
         196 MergeCustomers "merge_customers" Operator Neither Remembered Other 4 =>
             { customer: u64, duplicate: u64 }
-            seasons: Ok(()), apply: $sale.organiser_mut()?.merge_customers(*customer, *duplicate);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.customers).merge_customers(*customer, *duplicate);
         197 SeparateCustomer "separate_customer" Operator Neither Remembered Other 4 =>
             { customer: u64 }
-            seasons: Ok(()), apply: $sale.separate_customer(*customer);
+            seasons: Ok(()),
+        apply: Arc::make_mut(&mut $sale.organiser_mut()?.customers).separate_customer(*customer, $now_ms);
         204 ListMembershipPlan "list_membership_plan" Operator Neither Repeated Other 4 =>
             { event: SaleId }
             seasons: Ok(()), apply: $sale.list_membership_plan(*event);
@@ -97,7 +103,7 @@ macro_rules! with_organiser_commands {
             seasons: Ok(()), apply: $sale.erase_consents(keys);
         217 ChangeTags "change_tags" Operator Neither Remembered Other 4 =>
             { change: Box<crate::customers::tags::TagChange> }
-            seasons: Ok(()), apply: $sale.change_tags(change);
+            seasons: Ok(()), apply: $sale.organiser_mut()?.change_tags(change);
         218 SaveMapping "save_mapping" Operator Neither Repeated Other 4 =>
             { layout: String, mapping: String }
             seasons: Ok(()), apply: $sale.save_mapping(layout, mapping);

@@ -19,26 +19,18 @@ use crate::sale::Sale;
 impl Sale {
     /// Runs an encoded query of an event or an organiser. Returns `None` if it is unknown or malformed.
     pub fn answer(&self, number: u32, query: &[u8], now_ms: u64) -> Option<Vec<u8>> {
-        match number {
-            GetOldTickets::NUMBER => self.answer_as::<GetOldTickets>(query, now_ms),
-            GetOverview::NUMBER => self.answer_as::<GetOverview>(query, now_ms),
-            GetPart::NUMBER => self.answer_as::<GetPart>(query, now_ms),
-            ListHolders::NUMBER => self.answer_as::<ListHolders>(query, now_ms),
-            FindUnavailable::NUMBER => self.answer_as::<FindUnavailable>(query, now_ms),
-            GetRenewal::NUMBER => self.answer_as::<GetRenewal>(query, now_ms),
-            QuoteRefund::NUMBER => self.answer_as::<QuoteRefund>(query, now_ms),
-            GetTransfers::NUMBER => self.answer_as::<GetTransfers>(query, now_ms),
-            SellsGiftCards::NUMBER => self.answer_as::<SellsGiftCards>(query, now_ms),
-            GetFee::NUMBER => self.answer_as::<GetFee>(query, now_ms),
-            GetPaymentAccounts::NUMBER => self.answer_as::<GetPaymentAccounts>(query, now_ms),
-            GetPaymentRecords::NUMBER => self.answer_as::<GetPaymentRecords>(query, now_ms),
-            GetPolicy::NUMBER => self.answer_as::<GetPolicy>(query, now_ms),
-            GetReferralCodes::NUMBER => self.answer_as::<GetReferralCodes>(query, now_ms),
-            SumReferrals::NUMBER => self.answer_as::<SumReferrals>(query, now_ms),
-            GetCost::NUMBER => self.answer_as::<GetCost>(query, now_ms),
-            QuoteTradeIn::NUMBER => self.answer_as::<QuoteTradeIn>(query, now_ms),
-            GetProgress::NUMBER => self.answer_as::<GetProgress>(query, now_ms),
-            _ => self.organiser()?.answer(number, query, &self.vault),
+        macro_rules! dispatch {
+            ($($query:ident)+) => {
+                match number {
+                    $( $query::NUMBER => self.answer_as::<$query>(query, now_ms), )+
+                    _ => self.organiser()?.answer(number, query, &self.vault),
+                }
+            };
+        }
+        dispatch! {
+            GetOldTickets GetOverview GetPart ListHolders FindUnavailable GetRenewal QuoteRefund GetTransfers
+            SellsGiftCards GetFee GetPaymentAccounts GetPaymentRecords GetPolicy GetReferralCodes SumReferrals
+            GetCost QuoteTradeIn GetProgress
         }
     }
 

@@ -31,13 +31,13 @@ use super::service::SeatsResult;
 use super::{CallerKind, CommandInfo, MetricCategory, Request, Retry, SeatEffect};
 use crate::administration::halls::Hall;
 use crate::administration::import::{Manifest, Step};
-use crate::box_office::CounterRefund;
 use crate::box_office::tills::Session;
+use crate::box_office::{CounterRefund, CounterSale};
 use crate::event::policy::Policy;
 use crate::event::schedule::Schedule;
-use crate::exchanges::RebookStep;
 use crate::exchanges::between_events::Exchange;
 use crate::exchanges::make_deal::{CounterExchange, MakeDeal};
+use crate::exchanges::{AddOnHold, ExchangeBuyer, RebookStep};
 use crate::holds::cart::CounterCart;
 use crate::money::Creditor;
 use crate::orders::outbox::{Attempts, Delivery};
@@ -47,11 +47,12 @@ use crate::orders::vault::{DisclosureKind, Envelope, Terms as Privacy};
 use crate::payments::PaymentNote;
 use crate::payments::slow::Transfer;
 use crate::protocol::{Batch, Refusal, Serial};
+use crate::returns::ManualRefund;
 use crate::sale::Sale;
-use crate::tickets::Resolution;
+use crate::tickets::{Resolution, TicketDetails};
 
 with_organiser_commands! {
-    |sale, request, partner, changes|
+    |sale, request, partner, now_ms, changes|
 
     1 PlaceHold "place_hold" Partner Takes Remembered Hold 1;
     2 ExtendHold "extend_hold" Partner Neither Remembered Other 1;
@@ -75,14 +76,15 @@ with_organiser_commands! {
     13 GiveTicket "give_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>> }
         // A transfer could invalidate a pending season cancellation that this event has already agreed to.
-        seasons: sale.check_unpinned_order(*order), apply: sale.give_ticket(partner, (*order, *place), holder.as_ref());
+        seasons: sale.check_unpinned_order(*order), apply: sale.give_ticket(partner, *order, *place, holder.as_ref());
     14 OfferTicket "offer_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, price: Option<i64> }
-        seasons: sale.check_standalone(*order, partner), apply: sale.offer_ticket(partner, (*order, *place), *price);
+        seasons: sale.check_standalone(*order, partner), apply: sale.offer_ticket(partner, *order, *place, *price);
     15 DescribeTicket "describe_ticket" Partner Neither Remembered Other 2 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, medium: Option<String>, by_staff: bool }
         seasons: Ok(()),
-        apply: sale.describe_and_resend((partner, *by_staff), (*order, *place), holder.as_ref(), medium.as_ref());
+        apply: sale.describe_and_resend(partner, *order, *place,
+            TicketDetails { holder: holder.as_ref(), medium: medium.as_ref(), by_staff: *by_staff });
     16 DescribeOrder "describe_order" Partner Neither Remembered Other 2 =>
         { order: OrderId, contact: Option<Arc<Envelope>>, referral: String }
         seasons: Ok(()), apply: sale.describe_order(partner, *order, contact.as_ref(), referral);
@@ -207,7 +209,7 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.erase_envelopes(numbers);
     97 NoteReading "note_reading" Operator Neither Repeated Other 2 =>
         { reading: DisclosureKind, numbers: Vec<u32> }
-        seasons: Ok(()), apply: sale.note_reading(numbers);
+        seasons: Ok(()), apply: sale.vault_mut().note_reading(numbers);
     98 ExpireEnvelopes "expire_envelopes" Leader Neither Repeated Other 2 =>
         { starts_at_ms: u64 }
         seasons: Ok(()), apply: sale.expire_envelopes(*starts_at_ms);
@@ -216,7 +218,7 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.expire_texts(*starts_at_ms);
     99 RecordCheck "record_check" Operator Neither Repeated Other 2 =>
         { envelope: u32, is_match: bool }
-        seasons: Ok(()), apply: sale.record_check(*envelope, *is_match);
+        seasons: Ok(()), apply: sale.vault_mut().record_check(*envelope, *is_match, now_ms);
     100 RefundAmount "refund_amount" Operator Neither Remembered Other 3 =>
         { order: OrderId, amount: i64 } [1 refuses_repeat: bool => RepeatedGoodwill]
         seasons: Ok(()), apply: sale.refund_amount(*order, *amount, *refuses_repeat);
@@ -263,7 +265,8 @@ with_organiser_commands! {
             voucher: Option<(u128, i64)>,
         }
         seasons: sale.check_unpinned_checkout(*hold, *order, partner),
-        apply: sale.sell_at_counter(request, (*hold, *order), (payment, tender), *voucher, contact.as_ref(), changes);
+        apply: sale.sell_at_counter(request, CounterSale { hold: *hold, order: *order, payment, tender },
+            *voucher, contact.as_ref(), changes);
     110 AddCodes "add_codes" Operator Neither Remembered Other 3 =>
         { target: Target, codes: Codes }
         seasons: Ok(()), apply: sale.add_codes(target, codes);
@@ -315,7 +318,7 @@ with_organiser_commands! {
     118 SendTicket "send_ticket" Partner Neither Remembered Other 3 =>
         { order: OrderId, place: u16, holder: Option<Arc<Envelope>>, recipient: Arc<Envelope> }
         seasons: sale.check_unpinned_order(*order),
-        apply: sale.send_ticket(partner, (*order, *place), holder.as_ref(), recipient);
+        apply: sale.send_ticket(partner, *order, *place, holder.as_ref(), recipient);
     119 DescribeVisitor "describe_visitor" Partner Neither Repeated Other 3 =>
         { visitor: VisitorId, contact: Arc<Envelope> }
         seasons: Ok(()), apply: sale.describe_visitor(partner, *visitor, contact);
@@ -366,15 +369,17 @@ with_organiser_commands! {
         { exchange: Arc<Exchange>, provider: ShortString, email_changes: u32, contact: Option<Arc<Envelope>>,
           check: Option<crate::holds::buyer_limits::BuyerCheck>, holders: Vec<Option<Arc<Envelope>>> }
         seasons: sale.guard_exchange_request(exchange, partner),
-        apply: sale.request_exchange(request, (exchange, *provider, *email_changes), (contact.as_ref(), *check),
-            holders, changes);
+        apply: sale.request_exchange(request, exchange, *provider,
+            ExchangeBuyer { contact: contact.as_ref(), holders, email_changes: *email_changes, check: *check },
+            changes);
     139 HoldAddOns "hold_add_ons" Partner Neither Remembered Other 4 =>
         { order: OrderId, hold: HoldId, buyer: onsale_core::ids::BuyerId, lines: Vec<onsale_core::hold_request::HoldLine>,
           options: Box<onsale_core::price::PurchaseOptions> }
-        seasons: Ok(()), apply: sale.hold_add_ons(request, (*order, *hold, *buyer), lines, options, changes);
+        seasons: Ok(()),
+        apply: sale.hold_add_ons(request, *order, AddOnHold { hold: *hold, buyer: *buyer, lines, options }, changes);
     140 HoldForOrder "hold_for_order" Operator Frees Remembered Other 4 =>
         { order: OrderId, hold: HoldId, cart: Box<CounterCart> }
-        seasons: Ok(()), apply: sale.hold_for_order(request, (*order, *hold), cart, changes);
+        seasons: Ok(()), apply: sale.hold_for_order(request, *order, *hold, cart, changes);
     141 DescribeBuyer "describe_buyer" Partner Frees Remembered Other 4 =>
         {
             order: OrderId,
@@ -416,25 +421,25 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.check_out(tickets);
     152 OfferGift "offer_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, recipient: Arc<Envelope> }
-        seasons: sale.check_unpinned_order(*order), apply: sale.offer_gift(partner, (*order, *place), recipient);
+        seasons: sale.check_unpinned_order(*order), apply: sale.offer_gift(partner, *order, *place, recipient);
     153 AcceptGift "accept_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, gift: u32, holder: Option<Arc<Envelope>>, recipient: Option<Arc<Envelope>> }
         seasons: sale.check_unpinned_order(*order),
-        apply: sale.accept_gift(partner, (*order, *place, *gift), holder.as_ref(), recipient.as_ref());
+        apply: sale.accept_gift(partner, *order, *place, *gift, holder.as_ref(), recipient.as_ref());
     154 EndGift "end_gift" Partner Neither Remembered Other 4 =>
         { order: OrderId, place: u16, gift: u32, by_giver: bool }
-        seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, (*order, *place, *gift), *by_giver);
+        seasons: sale.check_unpinned_order(*order), apply: sale.end_gift(partner, *order, *place, *gift, *by_giver);
     155 WaitForTickets "wait_for_tickets" Partner Frees Repeated Other 4 =>
         {
             hold: HoldId, buyer: onsale_core::ids::BuyerId, contact: Arc<Envelope>, is_verified: bool,
             wanted: crate::exchanges::waitlist::Wanted,
         }
-        seasons: Ok(()), apply: sale.wait_for_tickets(request, (*hold, *buyer), (contact, *is_verified), wanted);
+        seasons: Ok(()), apply: sale.wait_for_tickets(request, *hold, *buyer, contact, *is_verified, wanted);
     156 ChangeWaitlistPlace "change_waitlist_place" Partner Frees Repeated Other 4 =>
         { hold: HoldId, tickets: u8, new_hold: Option<HoldId> }
         seasons: Ok(()),
         apply: match new_hold {
-            Some(new) => sale.move_reservation(partner, (*hold, *new), changes),
+            Some(new) => sale.move_reservation(partner, *hold, *new, changes),
             None => sale.change_waitlist_place(partner, *hold, *tickets),
         };
     157 ChangeMemberships "change_memberships" Operator Neither Repeated Other 4 =>
@@ -461,7 +466,8 @@ with_organiser_commands! {
         { hold: HoldId, order: OrderId, events: Vec<SaleId>, payment: PaymentReference, tender: Tender }
         [1 prices: Vec<i64> => LostSeasonParts]
         seasons: Ok(()),
-        apply: sale.sell_season_at_counter(partner, (*hold, *order), (events, prices), (payment, tender), changes);
+        apply: sale.sell_season_at_counter(partner, CounterSale { hold: *hold, order: *order, payment, tender },
+            events, prices, changes);
     164 OfferRenewals "offer_renewals" Operator Frees Repeated Other 4 =>
         { period: crate::packages::seasons::renewal::Period, offers: Vec<crate::packages::seasons::renewal::Offer> }
         seasons: Ok(()), apply: sale.offer_renewals(period, offers, changes);
@@ -470,11 +476,11 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.invite_renewals(invitation, orders);
     166 HoldRenewal "hold_renewal" Partner Frees Remembered Other 4 =>
         { hold: HoldId, buyer: onsale_core::ids::BuyerId, code: u128, cart: Box<CounterCart> }
-        seasons: Ok(()), apply: sale.hold_renewal(request, (*hold, *buyer), *code, cart, changes);
+        seasons: Ok(()), apply: sale.hold_renewal(request, *hold, *buyer, *code, cart, changes);
     167 ReserveGiftCard "reserve_gift_card" Partner Neither Repeated Other 4 =>
         { hold: HoldId, order: OrderId, organiser: SaleId, card: u128, amount_max: i64 }
         // The command runs the season checks itself, because a retry must pass.
-        seasons: Ok(()), apply: sale.reserve_gift_card((partner, *hold), *organiser, (*order, *card), *amount_max);
+        seasons: Ok(()), apply: sale.reserve_gift_card(partner, *hold, *organiser, *order, *card, *amount_max);
     168 IssueGiftCards "issue_gift_cards" Operator Neither Repeated Other 4 =>
         { organiser: SaleId, secret: [u8; 32], issue: crate::money::gift_cards::Issue }
         seasons: Ok(()), apply: sale.issue_gift_cards(*organiser, *secret, issue);
@@ -489,7 +495,7 @@ with_organiser_commands! {
         seasons: Ok(()), apply: sale.record_outside_refund(*order, charge, refund, changes);
     177 RecordLostRefund "record_lost_refund" Provider Frees Repeated Other 5 =>
         { order: OrderId, charge: ChargeName, number: u16, amount: i64 }
-        seasons: Ok(()), apply: sale.record_lost_refund(*order, charge, (*number, *amount), changes);
+        seasons: Ok(()), apply: sale.record_lost_refund(*order, charge, *number, *amount, changes);
     178 RecordPlatformFee "record_platform_fee" Provider Neither Repeated Other 5 =>
         { order: OrderId, charge: ChargeName, amount: i64 }
         seasons: Ok(()), apply: sale.record_platform_fee(*order, charge, *amount);
@@ -505,7 +511,8 @@ with_organiser_commands! {
     175 RecordManualRefund "record_manual_refund" Operator Frees Remembered Other 3 =>
         { order: OrderId, charge: ChargeName, amount: i64, reference: String, at_provider: bool, force: bool }
         seasons: Ok(()),
-        apply: sale.record_manual_refund((*order, charge), (*amount, reference), (*at_provider, *force), changes);
+        apply: sale.record_manual_refund(*order, charge,
+            ManualRefund { amount: *amount, reference, at_provider: *at_provider, force: *force }, changes);
     180 RewrapEnvelopes "rewrap_envelopes" Leader Neither Repeated Other 4 =>
         {
             /// Each envelope's number and fingerprint, with its new wrapped key.

@@ -129,5 +129,7 @@ pub(crate) trait Part {
     fn write_off(&self, _sale: &mut Sale, _cx: &Context<'_>) {}
 
     /// Compensates for a committed part, because another cannot be redone. Returns `false` if the part stays in effect.
-    fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, refusal: Refusal) -> bool;
+    fn undo(&self, _sale: &mut Sale, _cx: &mut Context<'_>, _refusal: Refusal) -> bool {
+        false
+    }
 }

@@ -6,16 +6,16 @@ use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, no_seats};
 use crate::customers::tags::TagChange;
-use crate::sale::Sale;
+use crate::sale::organiser::Organiser;
 
-impl Sale {
+impl Organiser {
     pub(crate) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
         if let TagChange::Delete { id } = change
-            && self.organiser().is_some_and(|it| it.mailings.needs_tag(*id))
+            && self.mailings.needs_tag(*id)
         {
             return Err(Rejection::ReferenceInUse);
         }
-        Arc::make_mut(&mut self.organiser_mut()?.customers).change_tags(change)?;
+        Arc::make_mut(&mut self.customers).change_tags(change)?;
         no_seats()
     }
 }

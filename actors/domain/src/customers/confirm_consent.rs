@@ -19,7 +19,7 @@ impl Sale {
         customers.check_request(key, source)?;
 
         let (origin, now_ms) = (Origin::Order { order: source.order }, self.now_ms);
-        let number = self.store_envelope((source.partner, false), origin, envelope, None, Vec::new());
+        let number = self.store_envelope(source.partner, origin, envelope);
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         for old in customers.confirm(key, source, number, now_ms) {
             self.vault.remove(old);

@@ -92,8 +92,7 @@ impl Consent {
 impl Customers {
     /// Returns the newest first. Only that one can be active.
     fn consents_of(&self, key: Key) -> impl Iterator<Item = Consent> {
-        let all = self.consents.range((key, Consent::FIRST)..=(key, Consent::LAST));
-        all.rev().map(|(_, consent)| consent)
+        self.consents.range((key, Consent::FIRST)..=(key, Consent::LAST)).rev().map(|(_, consent)| consent)
     }
 
     pub(crate) fn is_subscribed(&self, key: Key) -> bool {

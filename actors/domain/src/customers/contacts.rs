@@ -141,8 +141,12 @@ fn kind_of(origin: Origin) -> Option<ContactKind> {
 
 impl Sale {
     fn current_contact(&self, number: u32) -> Option<&VaultEntry> {
-        let entry = self.vault.get(number);
-        entry.filter(|it| kind_of(it.origin).is_some() && self.owner_of(number) == Some(number))
+        self.vault.get(number).filter(|it| kind_of(it.origin).is_some() && self.owner_of(number) == Some(number))
+    }
+
+    /// Returns the orders with the contact `number`, among an order and those linked to it by exchanges.
+    pub(super) fn orders_with_contact(&self, order: OrderId, number: u32) -> impl Iterator<Item = OrderId> {
+        self.exchange_family(order).into_iter().filter(move |it| self.buyer_contact(*it) == Some(number))
     }
 
     fn block_checksum(&self, index: u32) -> u64 {
@@ -206,10 +210,8 @@ impl Sale {
         };
         let mut origins = Vec::new();
         if let Origin::Order { order } = entry.origin {
-            // Orders from exchanges share the contact.
-            let family = self.exchange_family(order).into_iter();
-            let owned = family.filter(|it| *it != order && self.buyer_contact(*it) == Some(number));
-            origins.extend(owned.map(|order| Origin::Order { order }));
+            let others = self.orders_with_contact(order, number).filter(|it| *it != order);
+            origins.extend(others.map(|order| Origin::Order { order }));
         }
         origins.push(entry.origin);
         let seller = viewer.filter(|it| it.is_confined(self)).map(|it| it.partner);
@@ -273,8 +275,7 @@ impl Sale {
 
 impl Scanned {
     fn empty(index: u32) -> Scanned {
-        let block = Block { index, ..Block::default() };
-        Scanned { block, envelopes: Vec::new() }
+        Scanned { block: Block { index, ..Block::default() }, envelopes: Vec::new() }
     }
 
     pub fn with_keys<E>(mut self, key_of: impl Fn(PartnerId, &Envelope) -> Result<Option<Key>, E>) -> Result<Block, E> {
@@ -288,7 +289,8 @@ impl Scanned {
 /// Returns the commands that bring the `known` mirror up to date, and the resulting mirror. `blocks` must ascend.
 pub fn updates(
     event: SaleId,
-    (mut mirror, known): (Mirror, &BTreeMap<u32, u64>),
+    mut mirror: Mirror,
+    known: &BTreeMap<u32, u64>,
     mut blocks: Vec<Block>,
     erased: u32,
 ) -> (Vec<Service>, Mirror) {

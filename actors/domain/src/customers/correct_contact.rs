@@ -13,7 +13,7 @@ use onsale_core::stored;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::orders::outbox::{OutboxTopic, SlowPaymentStage};
 use crate::orders::season_part::SeasonStatus;
-use crate::orders::vault::{Envelope, Origin, Tag};
+use crate::orders::vault::{Envelope, Origin, Tag, VaultEntry};
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -51,7 +51,7 @@ impl Sale {
             self.check_new_contact(old.partner, order, hold, contact)?;
         }
         let email_changes = self.email_changes(order).max(correction.email_changes).saturating_add(1);
-        let (seller, source) = (self.orders.get(order).map(|it| it.partner), (old.partner, old.by_staff));
+        let seller = self.orders.get(order).map(|it| it.partner);
         if correction.is_dry_run {
             return no_seats();
         }
@@ -62,14 +62,15 @@ impl Sale {
             }
             Some(_) => {
                 self.changing = true;
-                let new = self.store_envelope(source, Origin::Order { order }, contact, Some(number), Vec::new());
+                let entry = VaultEntry::new(old.partner, Origin::Order { order }, contact, self.now_ms);
+                let new = self.vault.store(VaultEntry { by_staff: old.by_staff, replaces: Some(number), ..entry });
                 self.change_after_sale_record(order, |record| record.contact = Some(new));
             }
             None => {
                 self.changing = true;
                 self.vault.remove(number);
                 // The link keeps the customer's ID, even if the subject changes.
-                self.vault.push(Some(crate::orders::vault::VaultEntry {
+                self.vault.push(Some(VaultEntry {
                     envelope: Arc::clone(contact),
                     replaces: Some(number),
                     at_ms: self.now_ms,
@@ -121,18 +122,14 @@ impl Sale {
     /// The old address was never sent the code of a ticket that has been given away.
     fn replace_buyers_codes(&mut self, order: OrderId) {
         let mut tickets = self.tickets(order).unwrap_or_default();
-        tickets.retain(|ticket| {
-            let record = self.ticket_record(ticket.number);
-            record.is_none_or(|it| !it.is_given) && self.check_reissue(ticket).is_ok()
-        });
+        tickets.retain(|ticket| !self.is_given_away(ticket.number) && self.check_reissue(ticket).is_ok());
         for ticket in &tickets {
             self.ticket_codes.reissue(ticket.number);
             self.readdress_card(ticket);
             self.replace_gift_code(ticket);
             // The owner of the old address may have offered the ticket to themselves.
             self.remove_invitee(ticket.number);
-            let records = &mut self.after_sale.ticket_records;
-            records.update(ticket.number, |record| {
+            self.after_sale.ticket_records.update(ticket.number, |record| {
                 (record.reissued_ms, record.recipient) = (self.now_ms, None);
             });
         }

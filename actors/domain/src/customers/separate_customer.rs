@@ -1,15 +1,16 @@
-//! `SeparateCustomer`: undoes the merges into a customer.
+//! `SeparateCustomer`: undoes the merges into a customer. Each key but the first becomes a customer of its own.
 
-use std::sync::Arc;
-
+use super::{CHANGED, CustomerId, Customers};
 use crate::command::service::{SeatsResult, no_seats};
-use crate::customers::CustomerId;
-use crate::sale::Sale;
 
-impl Sale {
-    pub(crate) fn separate_customer(&mut self, customer: CustomerId) -> SeatsResult {
-        let now_ms = self.now_ms;
-        Arc::make_mut(&mut self.organiser_mut()?.customers).separate(customer, now_ms)?;
+impl Customers {
+    pub(crate) fn separate_customer(&mut self, customer: CustomerId, now_ms: u64) -> SeatsResult {
+        if !self.has(customer) {
+            return Err(CHANGED);
+        }
+        for (key, _) in Vec::from_iter(self.keys_of(customer).skip(1)) {
+            self.add_customer(key, now_ms);
+        }
         no_seats()
     }
 }

@@ -111,15 +111,14 @@ impl Buyers {
 }
 
 impl Segment {
-    pub fn has_buyer(&self, (event, number): (SaleId, u32)) -> bool {
+    pub fn has_buyer(&self, event: SaleId, number: u32) -> bool {
         self.buyers.get(&event).is_some_and(|it| it.contains(number))
     }
 }
 
 impl Tags {
     fn find(&self, tag: &Tag) -> Option<TagId> {
-        let found = self.all.iter().find(|(_, it)| it.folded == tag.folded);
-        found.map(|(id, _)| *id)
+        self.all.iter().find(|(_, it)| it.folded == tag.folded).map(|(id, _)| *id)
     }
 
     fn check_room(&self, tags: &[Tag]) -> Result<(), Rejection> {
@@ -199,9 +198,9 @@ impl Customers {
 
     /// Returns whether a key's customer is in a segment.
     pub(super) fn is_in(&self, segment: &Segment, key: Key) -> bool {
-        let mut keys = self.owner(key).into_iter().flat_map(|(id, _)| self.keys_of(id));
-        keys.any(|(key, _)| {
-            self.tags.of(key).any(|id| id == segment.tag) || self.contacts_of(key).any(|it| segment.has_buyer(it))
+        self.owner(key).into_iter().flat_map(|(id, _)| self.keys_of(id)).any(|(key, _)| {
+            self.tags.of(key).any(|id| id == segment.tag)
+                || self.contacts_of(key).any(|(event, number)| segment.has_buyer(event, number))
         })
     }
 

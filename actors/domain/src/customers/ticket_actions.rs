@@ -8,7 +8,6 @@ use crate::event::on_sale::SaleAction;
 use crate::event::policy::TransferPolicy;
 use crate::returns::removal::Repricing;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq)]
 pub struct TicketActions {
@@ -22,8 +21,8 @@ impl Sale {
     /// A ticket counts as returnable or exchangeable even if that is possible only together with the rest of its order.
     pub fn ticket_actions(&self, ticket: &Ticket, partner: PartnerId, now_ms: u64) -> TicketActions {
         let (order, place, now_ms) = (ticket.order, ticket.number.place, now_ms.max(self.now_ms));
-        if self.ticket_record(ticket.number).is_some_and(|it| it.is_given)
-            || self.after_sale_header().status == EventStatus::Cancelled
+        if self.is_given_away(ticket.number)
+            || self.is_event_cancelled()
             || self.check_unused(order, &[*ticket]).is_err()
         {
             return TicketActions::default();
@@ -34,7 +33,7 @@ impl Sale {
         let tiers = self.refund_terms(ticket).0;
         let has_tier = tiers.iter().any(|(ends_ms, _)| now_ms < *ends_ms);
         let exchange = |places: &[u16]| self.check_exchange(order, places, partner, now_ms, Repricing::Keep).map(drop);
-        let may_transfer = |kind| self.check_transferable(partner, (order, place), kind).is_ok();
+        let may_transfer = |kind| self.check_transferable(partner, order, place, kind).is_ok();
         TicketActions {
             can_return: self.check_returnable_alone(order, partner, now_ms).is_ok()
                 && (has_tier || self.has_full_refund(order, now_ms)),

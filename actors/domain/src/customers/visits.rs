@@ -2,7 +2,6 @@
 //! competes with a rush nor wakes an archived event.
 
 mod count_visits;
-mod record_visit;
 
 use std::collections::{BTreeMap, VecDeque};
 
@@ -89,7 +88,6 @@ impl Query for GetVisits {
 
     fn run(&self, organiser: &Organiser) -> Self::Output {
         let shops = (self.event, PartnerId(0))..=(self.event, PartnerId(u32::MAX));
-        let totals = organiser.visits.totals.range(shops);
-        totals.map(|(key, total)| (key.1, *total)).collect()
+        organiser.visits.totals.range(shops).map(|(key, total)| (key.1, *total)).collect()
     }
 }

@@ -132,8 +132,7 @@ impl Sale {
         }
         // Standing places are unnumbered, so ignore whatever seat number the caller gave them.
         let normalize = |SeatRef { section, seat }| {
-            let is_seated = self.seating.is_seated(section);
-            let seat = if is_seated { seat } else { 0 };
+            let seat = if self.seating.is_seated(section) { seat } else { 0 };
             SeatRef { section, seat }
         };
         // Each entry of `subset` matches only once, because a section's standing places all compare equal.
@@ -151,8 +150,7 @@ impl Sale {
         channel: ChannelId,
     ) -> Result<(), Rejection> {
         self.check_kept_standing(&self.exact_seats(places).lines)?;
-        let (channel, now_ms) = (Some(channel), self.now_ms);
-        self.seating.check_sellable(places, replaced, SaleContext { channel, now_ms })
+        self.seating.check_sellable(places, replaced, SaleContext { channel: Some(channel), now_ms: self.now_ms })
     }
 
     /// Returns `Basket::fares` for tickets on a trip. A ticket whose section is not known yet pays the trip's fare.

@@ -55,8 +55,7 @@ impl RuleSlots {
             None => (rule.sections.clone(), rule.misses_slot),
         });
         list.terms = terms.with_add_on_slots(slots.iter().map(|it| it.add_on_slots.clone()));
-        let source = prices.source.clone();
-        PriceList { list, source }
+        PriceList { list, source: prices.source.clone() }
     }
 }
 

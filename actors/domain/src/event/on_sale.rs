@@ -15,7 +15,6 @@ use onsale_core::rejection::{Phase, Rejection};
 
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// The kinds of operation that the guard distinguishes.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -61,7 +60,7 @@ impl Sale {
     }
 
     fn check_while_not_open(&self, action: SaleAction, phase: Phase) -> Result<(), Rejection> {
-        let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
+        let is_cancelled = self.is_event_cancelled();
         match action {
             SaleAction::House if phase == Phase::Announced => Ok(()),
             SaleAction::Purchase | SaleAction::Counter | SaleAction::House => Err(Rejection::NotOnSale { phase }),
@@ -87,12 +86,11 @@ impl Sale {
         if let Some(section) = ticket.section.filter(|it| self.seating.is_withdrawn(*it))
             && (action != SaleAction::Checkout || self.section_status(section) != SectionStatus::Closed)
         {
-            let from_ms = 0;
-            return Err(Rejection::SectionNotOnSale { section, from_ms });
+            return Err(Rejection::SectionNotOnSale { section, from_ms: 0 });
         }
         // A time slot's sales deadline spares existing holds. A `from_ms` of 0 says that sales will not resume.
         if let Some(section) = ticket.section
-            && let Some(slot) = self.after_sale.timetable.slot(section)
+            && let Some(slot) = self.slot(section)
             && slot.sold_until_ms <= now_ms
             && action != SaleAction::Checkout
         {
@@ -143,10 +141,7 @@ impl Sale {
         sections: impl Iterator<Item = Option<u16>>,
         price: Option<&Price>,
     ) -> impl Iterator<Item = TicketClass<'_>> {
-        let kind = move |at: usize| {
-            let types = &self.orders.prices()?.list(price?.version)?.list.types;
-            types.get(usize::from(price?.tickets.get(at)?.kind))
-        };
+        let kind = move |at: usize| self.orders.list_of(price?)?.types.get(usize::from(price?.tickets.get(at)?.kind));
         sections
             .enumerate()
             .map(move |(at, section)| TicketClass { kind: kind(at).map_or("", |kind| &kind.id), section })

@@ -3,15 +3,15 @@
 
 use onsale_core::stored;
 
-use crate::event::questions;
-use crate::event::questions::Question;
+use crate::event::questions::{self, Question};
+use crate::event::schedule::DAY_MS;
 use crate::sale::Sale;
 
 /// The default is the behaviour of an event without a policy.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct EventOptions {
     pub questions: Vec<Question>,
-    pub limits: crate::event::options::CheckoutLimits,
+    pub limits: CheckoutLimits,
     /// How long tickets are reserved for a party of the waiting list. Without it, the list only notifies.
     pub waitlist_reserve_ms: Option<u64>,
     /// Season tickets show one code for all events. A scanner that checks only signatures cannot read it.
@@ -38,8 +38,8 @@ stored!(EventOptions:
 impl EventOptions {
     pub(crate) fn is_valid(&self) -> bool {
         questions::are_valid(&self.questions)
-            && self.reminder_ms.is_none_or(|it| (1..=crate::event::options::REMINDER_MS_MAX).contains(&it))
-            && self.waitlist_reserve_ms.is_none_or(|it| (1..=crate::event::options::RESERVE_MS_MAX).contains(&it))
+            && self.reminder_ms.is_none_or(|it| (1..=REMINDER_MS_MAX).contains(&it))
+            && self.waitlist_reserve_ms.is_none_or(|it| (1..=RESERVE_MS_MAX).contains(&it))
     }
 }
 
@@ -55,13 +55,13 @@ stored!(CheckoutLimits: awaited_per_buyer awaited_percent post_cutoff_days);
 
 impl CheckoutLimits {
     pub fn post_cutoff_ms(&self) -> u64 {
-        u64::from(self.post_cutoff_days.unwrap_or(5)).saturating_mul(86_400_000)
+        u64::from(self.post_cutoff_days.unwrap_or(5)).saturating_mul(DAY_MS)
     }
 }
 
-pub const REMINDER_MS_MAX: u64 = 30 * 86_400_000;
+pub const REMINDER_MS_MAX: u64 = 30 * DAY_MS;
 
-pub const RESERVE_MS_MAX: u64 = 7 * 24 * 3_600_000;
+pub const RESERVE_MS_MAX: u64 = 7 * DAY_MS;
 
 impl Sale {
     pub fn options(&self) -> &EventOptions {

@@ -6,6 +6,7 @@ use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{OrderId, SeatRef};
 use onsale_core::order::OrderState;
 use onsale_core::outcome::SeatRuns;
+use onsale_core::seating::SoldSeats;
 use onsale_core::ticket::Ticket;
 
 use crate::sale::Sale;
@@ -67,6 +68,10 @@ impl Sale {
         ExactSeats { lines: lines.collect(), seats: seats.collect() }
     }
 
+    pub(crate) fn sold_seats(&self, order: OrderId) -> Option<&SoldSeats> {
+        self.seating.sold(self.orders.get(order)?.sold)
+    }
+
     pub(crate) fn is_paid(&self, order: OrderId) -> bool {
         self.orders.get(order).is_some_and(|record| record.state == OrderState::Paid)
     }
@@ -74,8 +79,7 @@ impl Sale {
     /// Returns when the leg of a section departs, if its line has a timetable.
     pub fn departs_ms(&self, section: u16) -> Option<u64> {
         let line = self.inventory().line.as_ref()?;
-        let mut coaches = line.coaches.iter();
-        let leg = coaches.find_map(|legs| legs.iter().position(|it| *it == section))?;
+        let leg = line.coaches.iter().find_map(|legs| legs.iter().position(|it| *it == section))?;
         let after_ms = u64::from(*line.minutes.get(leg)?).saturating_mul(60_000);
         Some(self.event_starts_ms()?.saturating_add(after_ms))
     }
@@ -93,10 +97,8 @@ impl Sale {
 
     /// Returns a ticket's type and section. The type of a ticket without a price is empty.
     pub fn ticket_class(&self, ticket: &Ticket) -> TicketClass<'_> {
-        let kind = self.orders.prices().and_then(|prices| {
-            let price_list = prices.list(self.orders.price_of(ticket.order)?.version)?;
-            price_list.list.types.get(usize::from(ticket.kind?))
-        });
+        let list = self.orders.price_of(ticket.order).and_then(|price| self.orders.list_of(price));
+        let kind = list.and_then(|list| list.types.get(usize::from(ticket.kind?)));
         TicketClass { kind: kind.map_or("", |kind| &kind.id), section: Some(ticket.place.section) }
     }
 }

@@ -104,6 +104,21 @@ impl RefundTier {
     pub const UNTIL_END: RefundTier = RefundTier { before_ms: u64::MAX, share_ppm: WHOLE_PPM, fee: 0 };
     /// A full refund until the start.
     pub const UNTIL_START: RefundTier = RefundTier { before_ms: 0, share_ppm: WHOLE_PPM, fee: 0 };
+
+    /// Returns what this tier would refund for a whole new order at a price.
+    pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
+        // Only partial refunds are rounded to the list's price step, and only if its own amounts follow that step.
+        let rounded = |part: i64, whole: i64| {
+            if part < whole && !list.has_off_step_amount() { list.round_down_to_step(part) } else { part.min(whole) }
+        };
+        let tickets = list.gross(&list.prices_with_tax_rates(price));
+        let fees = if with_fees { price.total.saturating_sub(tickets) } else { 0 };
+        // Two tickets of 100 at an 80% share, with a refund fee of 5 each, refund 160 - 10 = 150.
+        let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
+        let share = prorate(tickets, self.share_ppm.into(), WHOLE_PPM.into());
+        let for_tickets = rounded(share.saturating_sub(refund_fees).max(0), tickets);
+        rounded(for_tickets.saturating_add(fees), price.total)
+    }
 }
 
 /// The ways in which a ticket may change hands. Each includes those before it.
@@ -232,28 +247,9 @@ impl Policy {
     }
 
     pub fn referral(&self, code: &str) -> Option<&Referral> {
-        (self.referrals.iter()).find(|referral| referral.code.eq_ignore_ascii_case(code))
+        self.referrals.iter().find(|referral| referral.code.eq_ignore_ascii_case(code))
     }
-}
 
-impl RefundTier {
-    /// Returns what this tier would refund for a whole new order at a price.
-    pub fn refund_of(&self, list: &List, price: &Price, with_fees: bool) -> i64 {
-        // Only partial refunds are rounded to the list's price step, and only if its own amounts follow that step.
-        let rounded = |part: i64, whole: i64| {
-            if part < whole && !list.has_off_step_amount() { list.round_down_to_step(part) } else { part.min(whole) }
-        };
-        let tickets = list.gross(&list.prices_with_tax_rates(price));
-        let fees = if with_fees { price.total.saturating_sub(tickets) } else { 0 };
-        // Two tickets of 100 at an 80% share, with a refund fee of 5 each, refund 160 - 10 = 150.
-        let refund_fees = self.fee.saturating_mul(price.tickets.len() as i64);
-        let share = prorate(tickets, self.share_ppm.into(), WHOLE_PPM.into());
-        let for_tickets = rounded(share.saturating_sub(refund_fees).max(0), tickets);
-        rounded(for_tickets.saturating_add(fees), price.total)
-    }
-}
-
-impl Policy {
     /// Returns the refund tiers, and whether booking fees are refunded.
     pub(crate) fn refund_tiers(&self) -> (&[RefundTier], bool) {
         match &self.returns {

@@ -5,6 +5,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::collections::collect_map;
 use onsale_core::features::Feature;
 use onsale_core::ids::{BuyerId, ChannelId, HoldId, OrderId, PartnerId};
 use onsale_core::orders::{PriceList, PriceQuery};
@@ -54,7 +55,7 @@ impl Sale {
 
     /// Returns a hold's price, which is locked against later changes to the list.
     pub fn price_of_hold(&self, id: HoldId) -> Option<PriceWithList> {
-        self.priced(self.orders.prices()?.hold_price(id)?)
+        self.priced(self.orders.hold_price(id)?)
     }
 
     /// Returns the price to report to the partner that placed a hold, even if the hold has since become an order.
@@ -74,7 +75,7 @@ impl Sale {
     pub fn price_of_order(&self, id: OrderId) -> Option<PriceWithList> {
         let mut priced = self.listed_price_of_order(id)?;
         if let Some(record) = self.after_sale_record(id).filter(|_| self.has(Feature::NetOrderPrices)) {
-            let channel = self.seating.sold(self.orders.get(id)?.sold)?.channel;
+            let channel = self.sold_seats(id)?.channel;
             let paid = record.paid(!self.is_paid(id));
             priced.price = priced.price_list.list.net_price(&priced.price, paid, channel);
         }
@@ -95,8 +96,7 @@ impl Sale {
             }
             SectionPlan::Seated { .. } => None,
         };
-        let additions = self.inventory().additions.iter();
-        additions.filter_map(|addition| spot(addition.section)).collect()
+        self.inventory().additions.iter().filter_map(|addition| spot(addition.section)).collect()
     }
 
     /// Assigns a section to each ticket without one, if the price is the same in all sections of its category.
@@ -108,7 +108,7 @@ impl Sale {
         now_ms: u64,
     ) -> Vec<PriceLocation> {
         let unknown = spots.iter().filter(|spot| spot.section.is_none());
-        let mut sections: BTreeMap<u16, Vec<u16>> = unknown.map(|spot| (spot.category, Vec::new())).collect();
+        let mut sections: BTreeMap<u16, Vec<u16>> = collect_map(unknown.map(|spot| (spot.category, Vec::new())));
         if sections.is_empty() || !self.has(Feature::QuotesFindSections) {
             return spots.to_vec();
         }
@@ -140,8 +140,7 @@ impl Sale {
         // A section affects the price only through the rules that list it, and by being an add-on.
         let price_factors = |index: u16| {
             let lists = list.terms.rules().iter().flat_map(|rule| {
-                let add_on_slots = rule.add_on_slots.iter();
-                let slot_lists = add_on_slots.flat_map(|it| [&it.untimed, &it.slots]);
+                let slot_lists = rule.add_on_slots.iter().flat_map(|it| [&it.untimed, &it.slots]);
                 slot_lists.chain([&rule.sections])
             });
             let is_add_on = add_ons.iter().any(|spot| spot.section == Some(index));
@@ -156,8 +155,7 @@ impl Sale {
             };
             on_sale.all(|index| price_factors(index).eq(price_factors(last))).then_some(last)
         };
-        let picked: BTreeMap<_, _> =
-            sections.into_iter().map(|(category, all)| (category, pick_section(all))).collect();
+        let picked = collect_map(sections.into_iter().map(|(category, all)| (category, pick_section(all))));
         let locate = |spot: &PriceLocation| PriceLocation {
             section: spot.section.or_else(|| *picked.get(&spot.category)?),
             ..*spot
@@ -205,12 +203,12 @@ impl Sale {
         }
         let add_ons = self.add_ons();
         let current = prices.list(prices.version()).ok_or(Rejection::NoPrices)?;
-        let requested = spots;
-        let spots = &self.assign_sections(&current.list, spots, &add_ons, self.now_ms.max(now_ms));
+        let (requested, now_ms) = (spots, self.now_ms.max(now_ms));
+        let spots = &self.assign_sections(&current.list, spots, &add_ons, now_ms);
         let fares = self.fares(spots, self.trip(options)?);
         let request = PriceQuery {
-            now_ms: self.now_ms.max(now_ms),
-            date_ms: self.date_of(self.now_ms.max(now_ms)),
+            now_ms,
+            date_ms: self.date_of(now_ms),
             channel,
             buyer: self.seating.buyer(partner, buyer),
             options,
@@ -222,7 +220,7 @@ impl Sale {
         let price = prices.quote(&request, on_step)?;
         let check = |spots: &[PriceLocation]| {
             let tickets = self.ticket_classes(spots.iter().map(|spot| spot.section), Some(&price));
-            self.check_on_sale(SaleAction::Quote, tickets, request.now_ms)
+            self.check_on_sale(SaleAction::Quote, tickets, now_ms)
         };
         match check(spots) {
             // No gate admits these tickets to a section that `assign_sections` guessed. A real hold would pick another

@@ -19,8 +19,7 @@ impl Sale {
 
     /// Returns the category of a held or sold place that was priced at `at_ms`.
     pub fn category_at(&self, place: SeatRef, at_ms: u64) -> u16 {
-        let former = self.extensions.plan.former_category(place, at_ms);
-        former.unwrap_or_else(|| self.category(place))
+        self.extensions.plan.former_category(place, at_ms).unwrap_or_else(|| self.category(place))
     }
 
     /// Describes a section, with the entry periods of all ticket types.
@@ -56,22 +55,18 @@ impl Sale {
 
     fn describe_product(&self, section: u16, ticket_type: Option<&str>) -> Product<'_> {
         let (kind, related) = self.product_role(section);
-        let timetable = &self.after_sale.timetable;
-        let periods: BTreeSet<_> = timetable
-            .rules_in(self.policy(), section)
-            .filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)))
-            .map(|rule| (rule.from_ms, rule.until_ms))
-            .collect();
-        let slot = timetable.slot(section).copied();
+        let rules = self.entry_rules(section).filter(|rule| ticket_type.is_none_or(|id| rule.is_for_type(id)));
+        let periods: BTreeSet<_> = rules.map(|rule| (rule.from_ms, rule.until_ms)).collect();
+        let slot = self.slot(section).copied();
         let starts_ms = slot
             .map(|slot| slot.starts_ms)
             .or_else(|| self.departs_ms(section))
-            .or_else(|| self.own_day_ms(*periods.first()?));
+            .or_else(|| periods.first().and_then(|&(from_ms, until_ms)| self.own_day_ms(from_ms, until_ms)));
         Product { kind, related, slot, periods, starts_ms }
     }
 
     /// Returns the start of an entry period, unless it merely opens the doors for the event's start.
-    fn own_day_ms(&self, (from_ms, until_ms): (u64, u64)) -> Option<u64> {
+    fn own_day_ms(&self, from_ms: u64, until_ms: u64) -> Option<u64> {
         let event_ms = self.event_starts_ms().unwrap_or(self.policy().starts_at_ms);
         // A warm-up day is over when other tickets still enter. If none do, the event just has no late entry.
         let gates_close_ms = self.after_sale.timetable.gates_close_ms();
@@ -83,7 +78,7 @@ impl Sale {
     fn product_role(&self, section: u16) -> (ProductKind, &[u16]) {
         self.seating.product_role(section).unwrap_or_else(|| {
             let plan = self.venue().sections.get(usize::from(section));
-            let kind = if self.after_sale.timetable.slot(section).is_some() {
+            let kind = if self.slot(section).is_some() {
                 ProductKind::TimedEntry
             } else if matches!(plan, Some(SectionPlan::Seated { .. })) {
                 ProductKind::Seats

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_core::check_in::{EntryRule, TicketClass, is_at_door};
+use onsale_core::collections::collect_map;
 use onsale_core::inventory::{SLOTS_MAX, Slot};
 use onsale_core::stored;
 
@@ -49,8 +50,7 @@ impl Schedule {
         let timetable = Timetable::new(policy);
         let ends_ms = timetable.event_ends_ms(self);
         let window_ends_ms = self.sale_closes_at_ms.or(ends_ms);
-        let gates_close_ms = timetable.gates_close_ms();
-        gates_close_ms.into_iter().chain(window_ends_ms).min()
+        timetable.gates_close_ms().into_iter().chain(window_ends_ms).min()
     }
 }
 
@@ -107,7 +107,7 @@ fn add_on_doors(policy: &Policy) -> Vec<String> {
 
 impl Timetable {
     pub(crate) fn new(policy: &Policy) -> Timetable {
-        let (all, slots) = (&policy.entry.rules, policy.inventory.slots.iter());
+        let all = &policy.entry.rules;
         let mut rules: BTreeMap<_, Vec<usize>> = BTreeMap::new();
         for (at, rule) in all.iter().enumerate() {
             let everywhere = rule.sections.is_empty().then_some(None);
@@ -116,7 +116,7 @@ impl Timetable {
             }
         }
         let open = all.iter().filter(|rule| end_of(rule).is_none());
-        let slots: BTreeMap<u16, Slot> = slots.map(|slot| (slot.section, *slot)).collect();
+        let slots = collect_map(policy.inventory.slots.iter().map(|slot| (slot.section, *slot)));
         let mut by_start: Vec<Slot> = slots.values().copied().collect();
         by_start.sort_by_key(|slot| slot.starts_ms);
         let last = slots.keys().next_back().copied().unwrap_or(0);

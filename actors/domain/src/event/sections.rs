@@ -52,8 +52,7 @@ impl PlanState {
 
     /// Returns the sections with a status other than `Open`.
     pub fn sections(&self, status: SectionStatus) -> impl Iterator<Item = u16> {
-        let found = self.statuses.iter().filter(move |(_, it)| **it == status);
-        found.map(|(section, _)| *section)
+        self.statuses.iter().filter(move |(_, it)| **it == status).map(|(section, _)| *section)
     }
 
     /// Returns the sorted seats that are not retired.
@@ -81,9 +80,7 @@ impl Sale {
     /// Returns the sections that are closed or cancelled, apart from time slots without seats.
     pub fn closed_sections(&self) -> impl Iterator<Item = u16> {
         let closed = self.extensions.plan.statuses.iter().filter(|(_, it)| **it != SectionStatus::Retired);
-        closed
-            .map(|(section, _)| *section)
-            .filter(|it| self.seating.is_seated(*it) || self.after_sale.timetable.slot(*it).is_none())
+        closed.map(|(section, _)| *section).filter(|it| self.seating.is_seated(*it) || self.slot(*it).is_none())
     }
 
     pub fn retired_seats(&self) -> &[SeatRun] {

@@ -57,7 +57,7 @@ impl Sale {
         !self.slots().is_empty()
             && self.has(Feature::AddOnsFollowSlots)
             && self.slot(section).is_none()
-            && self.inventory().additions.iter().any(|it| it.section == section)
+            && self.sells_add_ons_in(section)
     }
 
     pub(crate) fn allows_slots_of(&self, policy: &Policy) -> bool {

@@ -10,6 +10,7 @@ use onsale_core::rejection::Rejection;
 use crate::command::Work;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::exchanges::between_events::{Exchange, ExchangeWork};
+use crate::exchanges::check_even;
 use crate::orders::vault::{Envelope, Origin};
 use crate::protocol::Plan;
 use crate::sale::Sale;
@@ -37,27 +38,23 @@ impl Sale {
             }
         }
         let old = self.check_quoted_trade_in(trade_in, self.now_ms)?;
-        let (given, taken) = (old.tickets.len() as u32, exchange.ticket_types.len() as u32);
-        if given != taken {
-            return Err(Rejection::ExchangeUneven { given, taken });
-        }
+        check_even(old.tickets.len() as u32, exchange.ticket_types.len() as u32)?;
         self.vault.check_all(note.into_iter())?;
         let inheritance = self.inheritance(exchange, &old, self.now_ms)?;
 
         self.changing = true;
-        let (origin, by_staff) = (Origin::Note { order }, true);
-        let owner = (old.order.partner, by_staff);
+        let owner = old.order.partner;
         let mut work = ExchangeWork {
             exchange: exchange.clone(),
             inheritance,
             at_ms: self.now_ms,
             is_test: self.rules().test_mode,
-            note: note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new())),
+            note: note.map(|note| self.store_staff_envelope(owner, Origin::Note { order }, note)),
             cart: None,
         };
         work.exchange.trade_in.note = None;
         // Name the tickets, because an empty list would mean fewer of them after a return.
-        work.exchange.trade_in.places = old.tickets.iter().map(|it| it.number.place).collect();
+        work.exchange.trade_in.places = old.places();
         let plan = Plan {
             coordinator: exchange.old_event,
             participants: vec![trade_in.new_event],

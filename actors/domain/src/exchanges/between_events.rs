@@ -5,7 +5,7 @@
 //! earlier scan, refund, dispute or cancellation aborts the exchange, and a later one finds them gone.
 //!
 //! The *credit* is the value of the old tickets that goes towards the new ones. It keeps its sources, as
-//! `crate::purchase` describes. Personal data waits in the events' vaults, where an erasure finds it.
+//! `orders::purchase` describes. Personal data waits in the events' vaults, where an erasure finds it.
 
 mod cost;
 mod inherit;
@@ -132,8 +132,7 @@ impl Part for ExchangeWork {
     }
 
     fn with_details(&self, sale: &Sale) -> Option<Work> {
-        let cart = sale.cart_of(self);
-        Some(Work::Exchange(Box::new(ExchangeWork { cart, ..self.clone() })))
+        Some(Work::Exchange(Box::new(ExchangeWork { cart: sale.cart_of(self), ..self.clone() })))
     }
 
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -214,7 +213,7 @@ impl Part for ExchangeWork {
         // Nothing pays for an orphan any more, so its tickets end even if they have been changed or exchanged again.
         let ([old, new], credits) = (self.exchange.links(), &self.inheritance.credits);
         let has_shares = credits.iter().any(|it| it.0 != SourceKind::Seller);
-        sale.recall_shares((new, old), credits.len(), cx.changes) || has_shares && !sale.is_paid(new.1)
+        sale.recall_shares(new, old, credits.len(), cx.changes) || has_shares && !sale.is_paid(new.1)
     }
 }
 
@@ -250,10 +249,9 @@ impl Plan {
 }
 
 impl Sale {
-    /// Returns the undecided exchanges out of this event, or else those into it.
-    pub(crate) fn prepared_exchanges(&self, is_old_event: bool) -> impl Iterator<Item = &ExchangeWork> {
+    /// Returns the undecided exchanges into this event.
+    pub(crate) fn incoming_exchanges(&self) -> impl Iterator<Item = &ExchangeWork> {
         let open = self.protocol().open.values();
-        open.filter(move |it| it.status == Status::Prepared && it.is_coordinator() == is_old_event)
-            .filter_map(Transaction::exchange)
+        open.filter(|it| it.status == Status::Prepared && !it.is_coordinator()).filter_map(Transaction::exchange)
     }
 }

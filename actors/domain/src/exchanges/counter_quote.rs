@@ -44,17 +44,13 @@ impl CounterQuote {
 impl Sale {
     /// Quotes an exchange of the `old` tickets for new ones that cost `payable`.
     pub(crate) fn counter_quote(&self, old: &Removal, payable: i64) -> CounterQuote {
-        let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
+        let funds = self.funds(old.order.id);
         // A season ticket is paid in the season's first event, and each other event gets a share of that money. A share
         // is refunded, never credited: if it funded a new order, the first event could refund it a second time.
         let is_season_share =
             |fund: &Fund| matches!(fund.source, FundSource::Share { .. }) && self.borrowed(fund.source).is_none();
         let credit = if funds.iter().any(is_season_share) { 0 } else { old.price_refund().min(payable) };
-        // Simulate the refund on copies, to learn where its money came from. It has three parts: the price that is not
-        // credited, money kept from earlier returns that is now released, and any resale premium above face value.
-        let mut repaid = withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
-        repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
-        repaid.extend(money.premium.map(|premium| Fund { amount: old.premium, ..premium.fund }));
+        let mut repaid = self.refunded_funds(old, credit);
         // The clerk pays out only what the seller collected itself. Providers and vouchers refund the rest.
         repaid.retain(|fund| fund.source == FundSource::Partner);
         CounterQuote {
@@ -79,5 +75,15 @@ impl Sale {
         let removal = self.check_removal(order, ticket_indexes, Repricing::Keep)?;
         self.check_unused(order, &removal.tickets)?;
         Ok(Removal { is_overridden: true, ..removal.with_reason(ReversalReason::Requested) })
+    }
+
+    /// Returns the sources of a refund. It has three parts: the price that is not credited, money kept from earlier
+    /// returns that is now released, and any resale premium above face value.
+    pub(crate) fn refunded_funds(&self, old: &Removal, credit: i64) -> Vec<Fund> {
+        let (mut funds, mut money) = (self.funds(old.order.id), self.money_of(old.order.id));
+        let mut repaid = withdraw_funds(&mut funds, old.price_refund().saturating_sub(credit));
+        repaid.extend(withdraw_funds(&mut money.kept, old.released_refund));
+        repaid.extend(money.premium.map(|premium| Fund { amount: old.premium, ..premium.fund }));
+        repaid
     }
 }

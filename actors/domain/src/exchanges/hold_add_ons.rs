@@ -5,23 +5,28 @@
 use onsale_core::change::Change;
 use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{BuyerId, HoldId, OrderId};
-use onsale_core::outcome::SeatRuns;
 use onsale_core::price::PurchaseOptions;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::SeatsResult;
 use crate::command::{CommandKind, Request};
 use crate::holds::add_ons::PARTY_MAX;
-use crate::orders::parties::links::Party;
+use crate::orders::parties::Party;
 use crate::sale::Sale;
+
+pub(crate) struct AddOnHold<'a> {
+    pub hold: HoldId,
+    pub buyer: BuyerId,
+    pub lines: &'a [HoldLine],
+    pub options: &'a PurchaseOptions,
+}
 
 impl Sale {
     pub(crate) fn hold_add_ons(
         &mut self,
         request: &Request<'_>,
-        (order, hold, buyer): (OrderId, HoldId, BuyerId),
-        lines: &[HoldLine],
-        options: &PurchaseOptions,
+        order: OrderId,
+        AddOnHold { hold, buyer, lines, options }: AddOnHold<'_>,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         self.orders.check_paid(order, request.partner)?;
@@ -61,12 +66,10 @@ impl Sale {
         &mut self,
         order: OrderId,
         hold: HoldId,
-        place: impl FnOnce(&mut Sale) -> Result<SeatRuns, Rejection>,
-    ) -> Result<SeatRuns, Rejection> {
+        place: impl FnOnce(&mut Sale) -> SeatsResult,
+    ) -> SeatsResult {
         self.check_takes_add_ons(order)?;
-        if self.seating.hold(hold).is_some() {
-            return Err(Rejection::HoldIdInUse);
-        }
+        self.check_new_hold_id(hold)?;
         let size = |it: &Party| it.orders.len().saturating_add(it.holds.len());
         if self.party_of(order).map_or(0, size) >= PARTY_MAX {
             return Err(Rejection::TooMuchToKeep { max: PARTY_MAX as u32 });

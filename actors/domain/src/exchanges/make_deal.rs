@@ -79,21 +79,21 @@ impl Sale {
         self.orders.check_no_open_payment(cmd.hold)?;
         let new = self.orders.check_new(cmd.order)?;
         if matches!(cmd.deal, Deal::Resale { .. }) {
-            self.check_resale_buyer((request.partner, request.channel), cmd.order)?;
+            self.check_resale_buyer(request.partner, request.channel, cmd.order)?;
         }
         let provider = match &cmd.payer {
             Payer::Partner { most, .. } | Payer::Quoted { most, .. } if checked.due > *most => {
                 return Err(Rejection::PriceAboveMaximum { total: checked.due.unsigned_abs() });
             }
             Payer::Partner { reference, .. } => {
-                return Ok(self.execute_deal(checked, (cmd.order, new), reference, changes));
+                return Ok(self.execute_deal(checked, cmd.order, new, reference, changes));
             }
             Payer::Quoted { refund_least, .. } if checked.refund() < *refund_least => {
                 return Err(Rejection::RefundTooSmall { refund: checked.refund().unsigned_abs() });
             }
             Payer::Provider { .. } | Payer::Quoted { .. } if checked.due == 0 => {
                 let reference = PaymentReference::new(b"credit").unwrap_or_default();
-                return Ok(self.execute_deal(checked, (cmd.order, new), &reference, changes));
+                return Ok(self.execute_deal(checked, cmd.order, new, &reference, changes));
             }
             Payer::Provider { provider } | Payer::Quoted { provider, .. } => *provider,
         };
@@ -101,9 +101,8 @@ impl Sale {
         // transfer or debit, if one is allowed.
         self.orders.check_payment_capacity()?;
         let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
-        let slow = self.check_slow_payment((cmd.order, hold), provider, Some(&cmd.deal))?;
+        let slow = self.check_slow_payment(cmd.order, hold, provider, Some(&cmd.deal))?;
 
-        // All checks have passed, and the state changes from here on.
         self.changing = true;
         let money = Money { currency: self.currency(), amount: checked.due };
         self.release_gift_card(cmd.hold, Some(cmd.order));
@@ -136,7 +135,8 @@ impl Sale {
     pub(crate) fn execute_deal(
         &mut self,
         checked: CheckedDeal,
-        (order, new): (OrderId, NewOrder),
+        order: OrderId,
+        new: NewOrder,
         reference: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
@@ -168,8 +168,7 @@ impl Sale {
             }
             Redemption::Voucher { key, credit } => {
                 self.credit_voucher(key, credit.saturating_neg());
-                let (source, amount) = (FundSource::Voucher { key }, credit);
-                (Cause::Sale, vec![Fund { source, amount }])
+                (Cause::Sale, vec![Fund { source: FundSource::Voucher { key }, amount: credit }])
             }
             Redemption::Tickets { old, credit, goodwill } => {
                 let id = old.order.id;
@@ -180,7 +179,7 @@ impl Sale {
                     let kind = self.ticket_class(ticket).kind.to_owned();
                     (kind, self.ticket_record(ticket.number).cloned())
                 }));
-                let places = Vec::from_iter(old.tickets.iter().map(|it| it.number.place));
+                let places = old.places();
                 answers = self.answers_for_exchange(id, &places);
                 let tickets = old.tickets.len() as u32;
                 let (_, funds) = self.apply_removal(old, credit, changes);
@@ -225,7 +224,7 @@ impl Sale {
             }
             Target::Places(places) => self.hold_exact_seats(owner, &places, price, changes).ok(),
         };
-        let seats = held.map(|held| self.place_order(held, (order, new), reference, changes));
+        let seats = held.map(|held| self.place_order(held, order, new, reference, changes));
         let types = Vec::from_iter(holders.iter().map(|it| it.0.clone()));
         self.inherit_answers(order, &types, &answers);
         self.inherit_holders(order, holders);
@@ -305,8 +304,7 @@ impl Sale {
         for (ticket, old) in pairs.into_iter().chain(new.into_iter().zip(others)) {
             if let Some(old) = old {
                 let record = TicketRecord { offer: None, scans: Vec::new(), undone: Vec::new(), barcode: 0, ..old };
-                let records = &mut self.after_sale.ticket_records;
-                records.update(ticket.number, |it| *it = record);
+                self.after_sale.ticket_records.update(ticket.number, |it| *it = record);
                 self.send_gift(ticket.number);
             }
         }

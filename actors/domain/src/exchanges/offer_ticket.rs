@@ -22,10 +22,11 @@ impl Sale {
     pub(crate) fn offer_ticket(
         &mut self,
         partner: PartnerId,
-        ticket: (OrderId, u16),
+        order: OrderId,
+        place: u16,
         price: Option<i64>,
     ) -> SeatsResult {
-        let (ticket, _) = self.check_offer(partner, ticket, price, self.now_ms)?;
+        let (ticket, _) = self.check_offer(partner, order, place, price, self.now_ms)?;
 
         self.changing = true;
         let offer = price.map(|price| Offer { price, taker: None });
@@ -43,14 +44,15 @@ impl Sale {
     pub(crate) fn check_offer(
         &self,
         partner: PartnerId,
-        ticket: (OrderId, u16),
+        order: OrderId,
+        place: u16,
         price: Option<i64>,
         now_ms: u64,
     ) -> Result<(Ticket, i64), Rejection> {
         // High-demand mode forbids transfers and resales, but an earlier offer can still be withdrawn.
         let required =
             if price.is_none() && self.is_high_demand() { TransferPolicy::None } else { TransferPolicy::FaceValue };
-        let (ticket, allowed) = self.check_transferable(partner, ticket, required)?;
+        let (ticket, allowed) = self.check_transferable(partner, order, place, required)?;
         let (priced, face) = self.face_value(&ticket)?;
         let max = if allowed == TransferPolicy::Free {
             AMOUNT_MAX
@@ -154,8 +156,7 @@ impl Sale {
         let priced = self.price_of_order(ticket.order).ok_or(Rejection::NoPrices)?;
         let tickets = self.tickets(ticket.order)?;
         let index = tickets.iter().position(|other| other == ticket);
-        let paid = index.and_then(|it| priced.price.tickets.get(it)).copied();
-        let mut paid = paid.ok_or(Rejection::UnknownTicket)?;
+        let mut paid = index.and_then(|it| priced.price.tickets.get(it)).copied().ok_or(Rejection::UnknownTicket)?;
         // Scale the price down if refunds have left the order with less money than it cost.
         let funds = Fund::total(&self.funds(ticket.order));
         paid.price = prorate(paid.price, funds, priced.price.total);

@@ -16,6 +16,15 @@ use crate::holds::buyer_limits::{BuyerCheck, Inbox};
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
 
+/// The buyer's personal data for the new order, and how to check their limits.
+pub(crate) struct ExchangeBuyer<'a> {
+    pub contact: Option<&'a Arc<Envelope>>,
+    pub holders: &'a [Option<Arc<Envelope>>],
+    /// How often the old order's address had changed when `contact` was copied.
+    pub email_changes: u32,
+    pub check: Option<BuyerCheck>,
+}
+
 impl Sale {
     /// Refuses a hold that something else has pinned.
     pub(crate) fn guard_exchange_request(&self, exchange: &Exchange, partner: PartnerId) -> Result<(), Rejection> {
@@ -29,9 +38,9 @@ impl Sale {
     pub(crate) fn request_exchange(
         &mut self,
         request: &Request<'_>,
-        (exchange, provider, email_changes): (&Arc<Exchange>, ShortString, u32),
-        (contact, check): (Option<&Arc<Envelope>>, Option<BuyerCheck>),
-        holders: &[Option<Arc<Envelope>>],
+        exchange: &Arc<Exchange>,
+        provider: ShortString,
+        ExchangeBuyer { contact, holders, email_changes, check }: ExchangeBuyer<'_>,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
@@ -46,21 +55,19 @@ impl Sale {
         let new = self.orders.check_new(order)?;
         let ended = self.check_new_request(order)?;
         self.check_protocol_capacity()?;
-        if self.price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price)) {
-            return Err(Rejection::GroupOpen);
-        }
+        self.check_needs_no_group(hold)?;
         let deal = Deal::DateExchange;
         if due > 0 {
             self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
             self.orders.check_payment_capacity()?;
             // This refuses a bank transfer.
-            self.check_slow_payment((order, held.hold()), provider, Some(&deal))?;
+            self.check_slow_payment(order, held.hold(), provider, Some(&deal))?;
         }
         // Unlike staff, a buyer cannot add what the vault refuses later.
         self.vault.check_all(holders.iter().flatten().chain(contact))?;
         let named = (0..=u16::MAX).zip(holders).take(exchange.ticket_types.len());
         let named = Vec::from_iter(named.filter_map(|(place, it)| Some((place, it.clone()?))));
-        named.iter().try_for_each(|(_, it)| self.check_holder(it))?;
+        named.iter().try_for_each(|(_, it)| self.vault.check_holder(it))?;
         if named.is_empty() && self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
         }
@@ -75,14 +82,14 @@ impl Sale {
         }
         self.check_documents(order, Some(hold), &named)?;
         let displaced = contact.zip(check).map(|(contact, check)| {
-            self.check_buyer((partner, request.channel), (order, Some(hold)), Inbox::from(&contact.tags), check, false)
+            self.check_buyer(request, order, Some(hold), Inbox::from(&contact.tags), check, false)
         });
         let displaced = displaced.transpose()?;
         // This is the last step that can refuse, and the first that changes anything.
         self.stage_exchange(exchange, contact, holders)?;
 
-        for unpaid in displaced.into_iter().flatten() {
-            self.displace(partner, unpaid, changes);
+        for (unpaid, its_hold) in displaced.into_iter().flatten() {
+            self.displace(partner, unpaid, its_hold, changes);
         }
         self.add_request(exchange, email_changes, &ended);
         if due > 0 {

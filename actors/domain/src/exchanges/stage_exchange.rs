@@ -32,8 +32,7 @@ impl Sale {
             // The order is valid without data that the vault refuses, and staff can add it later.
             if let Some(person) = person.filter(|it| self.vault.check_new(it).is_ok()) {
                 let origin = Origin::Checkout { order, hold: Some(exchange.hold), place, group: 0 };
-                let by_staff = true;
-                self.store_envelope((exchange.seller, by_staff), origin, person, None, Vec::new());
+                self.store_staff_envelope(exchange.seller, origin, person);
             }
         }
         Ok(held.hold().seats.clone())

@@ -91,8 +91,7 @@ impl Sale {
         let reserved = list.reserved.iter().filter_map(|party| Some((party, Some(self.seating.hold(party.hold)?))));
         let waiting = list.waiting.iter().map(|party| (party, None));
         reserved.chain(waiting).filter_map(|(party, reservation)| {
-            let contact = self.vault.visitor(party.visitor)?;
-            Some(Place { party, contact, reservation })
+            Some(Place { party, contact: self.vault.visitor(party.visitor)?, reservation })
         })
     }
 

@@ -18,10 +18,8 @@ use onsale_core::ticket::{Ticket, TicketNumber};
 use onsale_core::violation::InvariantReporter;
 
 use crate::orders::TicketRecord;
-use crate::orders::parties::AddOnLinks;
-use crate::orders::parties::links::Party;
+use crate::orders::parties::{AddOnLinks, Party};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// The most orders and holds of a party for which more add-ons can be held.
 pub(crate) const PARTY_MAX: usize = 100;
@@ -49,8 +47,7 @@ impl Sale {
     }
 
     pub(crate) fn tickets_of_all(&self, orders: &[OrderId]) -> Vec<Ticket> {
-        let tickets = orders.iter().filter_map(|order| self.tickets(*order).ok());
-        tickets.flatten().collect()
+        orders.iter().filter_map(|order| self.tickets(*order).ok()).flatten().collect()
     }
 
     /// Returns how many more of each add-on the orders allow. `held` has the section of each add-on that is on hold.
@@ -132,7 +129,7 @@ impl Sale {
     }
 
     pub(crate) fn check_add_ons(&self, claim: &mut InvariantReporter<'_>) {
-        if self.inventory().additions.is_empty() || self.after_sale_header().status == EventStatus::Cancelled {
+        if self.inventory().additions.is_empty() || self.is_event_cancelled() {
             return;
         }
         let holds = self.seating.holds().filter(|it| !self.is_linked_hold(it.id));

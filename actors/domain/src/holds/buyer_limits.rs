@@ -3,7 +3,6 @@
 //! Nothing is counted in advance. The vault finds a person's contacts by `Tags::mailbox`, and their orders and holds
 //! say what they have now. Refunds and restores therefore need no bookkeeping here.
 
-mod add_buyer_email;
 mod awaited;
 mod claims;
 mod drop_used_discounts;
@@ -22,7 +21,8 @@ use onsale_core::orders::Stage;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use crate::orders::vault::{Envelope, Tags};
+use crate::command::Request;
+use crate::orders::vault::{Envelope, Tags, Vault};
 use crate::sale::Sale;
 
 /// The keyed hashes by which a person is found.
@@ -51,6 +51,14 @@ impl From<&Tags> for Inbox {
     }
 }
 
+impl Vault {
+    /// Returns the inbox of a checkout whose partner asked for the limits.
+    fn checked_inbox(&self, order: OrderId) -> Option<Inbox> {
+        let (_, _, contact) = self.checkouts(order..=order).find(|(_, _, it)| it.counted.contains(&CAPPED))?;
+        Some(Inbox::from(&contact.envelope.tags))
+    }
+}
+
 impl Sale {
     /// Returns whether a rule of the current price list is limited per buyer.
     pub fn has_discounts_per_buyer(&self) -> bool {
@@ -73,12 +81,14 @@ impl Sale {
     /// Checks a checkout against its buyer's other orders. Returns the unpaid ones that must end to make room.
     pub(crate) fn check_buyer(
         &self,
-        (partner, channel): (PartnerId, ChannelId),
-        (order, hold): (OrderId, Option<HoldId>),
+        request: &Request<'_>,
+        order: OrderId,
+        hold: Option<HoldId>,
         inbox: Inbox,
         check: BuyerCheck,
         is_transfer: bool,
     ) -> Result<Vec<(OrderId, Option<HoldId>)>, Rejection> {
+        let (partner, channel) = (request.partner, request.channel);
         let held = hold.map(|id| self.seating.check_hold(id, partner)).transpose()?;
         let new = Claim {
             is_awaited: is_transfer,
@@ -120,10 +130,11 @@ impl Sale {
     /// Checks a resale's buyer again. It has no hold, so concurrent ones do not see each other in `check_buyer`.
     pub(crate) fn check_resale_buyer(
         &self,
-        (partner, channel): (PartnerId, ChannelId),
+        partner: PartnerId,
+        channel: ChannelId,
         order: OrderId,
     ) -> Result<(), Rejection> {
-        let Some(inbox) = self.checked_inbox(order).filter(|_| self.has(Feature::ResalesWithinLimit)) else {
+        let Some(inbox) = self.vault.checked_inbox(order).filter(|_| self.has(Feature::ResalesWithinLimit)) else {
             return Ok(());
         };
         let new = Claim::resale(order, channel);
@@ -134,12 +145,6 @@ impl Sale {
         }
         others.retain(|it| it.standing != Standing::Readdressed && !self.may_be_strangers(it, inbox));
         self.check_claim(&new, &others)
-    }
-
-    /// Returns the inbox of a checkout whose partner asked for the limits.
-    fn checked_inbox(&self, order: OrderId) -> Option<Inbox> {
-        let (_, _, contact) = self.vault.checkouts(order..=order).find(|(_, _, it)| it.counted.contains(&CAPPED))?;
-        Some(Inbox::from(&contact.envelope.tags))
     }
 
     /// Checks that a buyer may put an order under this address. `hold` is that of an unpaid order.
@@ -202,7 +207,8 @@ impl Sale {
     pub(crate) fn displace(
         &mut self,
         partner: PartnerId,
-        (order, hold): (OrderId, Option<HoldId>),
+        order: OrderId,
+        hold: Option<HoldId>,
         changes: &mut Vec<Change>,
     ) {
         if let Some(held) = hold.and_then(|id| self.seating.check_hold(id, partner).ok()) {

@@ -86,7 +86,7 @@ impl Sale {
             let cmd = change.to_place_hold(old.buyer);
             // If admission has ended for some sections or ticket types, keep those out of the hold.
             if sale.may_lack_entry(sale.now_ms) {
-                sale.with_open_entry(&cmd, sale.now_ms, pick)
+                sale.with_open_entry(SaleAction::Purchase, &cmd, sale.now_ms, pick)
             } else {
                 pick(sale, &cmd)
             }
@@ -134,8 +134,7 @@ impl Sale {
         let taken = self.seating.difference(&seats, &old.seats);
         self.emit_seats(&freed, SeatState::Held, SeatState::Free, changes);
         self.emit_seats(&taken, SeatState::Free, SeatState::Held, changes);
-        let changed = Fact::HoldChanged { hold: old.id, seats: seats.seats(), deadline_ms: old.deadline_ms };
-        self.emit(changes, changed);
+        self.emit(changes, Fact::HoldChanged { hold: old.id, seats: seats.seats(), deadline_ms: old.deadline_ms });
         Ok(self.done(old.deadline_ms, seats))
     }
 
@@ -164,9 +163,9 @@ impl Sale {
         let added = weight.tickets.saturating_sub(old_tickets);
         let check = || -> Result<Option<NewPrice>, Rejection> {
             if added > 0 {
-                self.check_pass(cmd, (old.partner, old.channel), added)?;
+                self.check_pass(cmd, old.partner, old.channel, added)?;
                 // The old seats are no longer counted.
-                self.check_visitor_limit(cmd, (old.partner, old.channel), weight.tickets)?;
+                self.check_visitor_limit(cmd, old.partner, old.channel, weight.tickets)?;
             }
             self.seating.check_limits(old.partner, old.buyer, old.channel, weight)?;
             let price = self.price_replacing(old_price, request, cmd, |_, places| *places = heads, trip)?;
@@ -187,8 +186,7 @@ impl Sale {
         self.check_kept_standing(cmd.lines)?;
         if self.seating.has_inventory() {
             self.seating.check_composed_terms(cmd, old.channel, now_ms)?;
-            let channel = Some(old.channel);
-            let context = SaleContext { channel, now_ms };
+            let context = SaleContext { channel: Some(old.channel), now_ms };
             let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(old.id));
             let tickets = self.seating.compose(cmd, &closed, context, &spare)?;
             return self.unless_departed(tickets, now_ms);

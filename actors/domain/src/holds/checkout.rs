@@ -23,8 +23,7 @@ impl Sale {
         if !self.may_lack_entry(now_ms) && !self.has_unindexed_tickets(hold) {
             return self.check_on_sale(SaleAction::Checkout, [], now_ms);
         }
-        let price = self.orders.prices().and_then(|it| it.hold_price(hold.id));
-        let price = price.map(|price| &**price);
+        let price = self.orders.hold_price(hold.id).map(|price| &**price);
         self.check_places_at(SaleAction::Checkout, &hold.seats, price, now_ms)
     }
 }

@@ -25,7 +25,7 @@ impl Sale {
     ) -> SeatsResult {
         let (partner, inbox) = (request.partner, Inbox::from(&contact.tags));
         hold.map_or(Ok(()), |hold| self.orders.check_no_open_payment(hold))?;
-        let displaced = self.check_buyer((partner, request.channel), (order, hold), inbox, check, is_transfer)?;
+        let displaced = self.check_buyer(request, order, hold, inbox, check, is_transfer)?;
         self.describe_checkout(partner, order, hold, Some(contact), holders, group)?;
 
         let stored = self.vault.checkouts(order..=order).find_map(|(_, number, it)| {
@@ -36,8 +36,8 @@ impl Sale {
         }
         self.note_verification(order, check != BuyerCheck::Unverified);
         self.extensions.erased_buyers.get_or_insert_default();
-        for unpaid in displaced {
-            self.displace(partner, unpaid, changes);
+        for (unpaid, its_hold) in displaced {
+            self.displace(partner, unpaid, its_hold, changes);
         }
         no_seats()
     }

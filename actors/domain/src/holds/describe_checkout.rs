@@ -34,7 +34,7 @@ impl Sale {
         check_len(answers.len().saturating_sub(1), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(people.clone().map(|(_, it)| it))?;
         for (_, holder) in holders {
-            self.check_holder(holder)?;
+            self.vault.check_holder(holder)?;
         }
         if let Some(hold) = hold {
             let held = self.seating.check_hold(hold, partner)?;
@@ -54,8 +54,7 @@ impl Sale {
         self.take_checkout(order, |_, entry| entry.partner == partner);
         for (place, envelope) in people {
             let origin = Origin::Checkout { order, hold, place, group };
-            let by_staff = false;
-            self.store_envelope((partner, by_staff), origin, envelope, None, Vec::new());
+            self.store_envelope(partner, origin, envelope);
         }
         no_seats()
     }

@@ -44,8 +44,7 @@ impl Sale {
         let total = |by_post| {
             let prices = self.orders.prices()?;
             let current = prices.clone_hold_price(hold.id)?;
-            let price = prices.check_delivery(current, hold.channel, by_post, None);
-            Some(price.ok()?.total())
+            Some(prices.check_delivery(current, hold.channel, by_post, None).ok()?.total())
         };
         let (by_post, without_post) = (total(true).unwrap_or(0), total(false).unwrap_or(0));
         HoldDetails {

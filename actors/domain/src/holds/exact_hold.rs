@@ -52,8 +52,7 @@ impl Sale {
         let primary = self.seating.primary_places(places);
         let trip = self.seating.trip_of(places);
         let tickets = self.places_of(&primary).zip(kinds).map(|(place, name)| {
-            let mut types = current.list.types.iter();
-            let kind = types.position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
+            let kind = current.list.types.iter().position(|kind| name.is_empty() || kind.id.eq_ignore_ascii_case(name));
             let kind = kind.ok_or(Rejection::UnknownTicketType { at: 0 })? as u16;
             let category = self.category(place);
             let unsold = Rejection::TicketTypeNotSoldHere { ticket_type: kind, category };

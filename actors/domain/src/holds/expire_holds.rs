@@ -15,12 +15,10 @@ impl Sale {
         let now_ms = if planted(Bug::DeadlineOffByOne) { self.now_ms.saturating_sub(1) } else { self.now_ms };
         for hold in self.seating.expire(now_ms) {
             self.orders.expire_hold(&hold, &self.seating);
-            let seats = hold.seats.as_slice();
-            self.emit_seats(seats, SeatState::Held, SeatState::Free, changes);
+            self.emit_seats(hold.seats.as_slice(), SeatState::Held, SeatState::Free, changes);
             // The tickets no longer count against the buyer's waiting-room pass.
             self.credit_pass(hold.buyer, hold.partner, &hold.seats);
-            let expired = Fact::HoldExpired { hold: hold.id, buyer: hold.buyer, partner: hold.partner };
-            self.emit(changes, expired);
+            self.emit(changes, Fact::HoldExpired { hold: hold.id, buyer: hold.buyer, partner: hold.partner });
             self.digest = mix(self.digest ^ hold.id.0 as u64, hold.deadline_ms);
         }
     }

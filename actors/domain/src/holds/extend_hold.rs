@@ -24,9 +24,7 @@ impl Sale {
         let held = self.seating.check_hold(id, request.partner)?;
         let deadline_ms = self.seating.check_extension(&held, ttl_ms, self.now_ms)?;
 
-        self.changing = true;
-        let seats = self.seating.extend(held, deadline_ms);
-        self.emit(changes, Fact::HoldChanged { hold: id, seats: seats.seats(), deadline_ms });
+        let seats = self.move_deadline(held, deadline_ms, changes);
         Ok(self.done(deadline_ms, seats))
     }
 
@@ -34,8 +32,7 @@ impl Sale {
         self.changing = true;
         let hold = held.hold().id;
         let seats = self.seating.extend(held, deadline_ms);
-        let changed = Fact::HoldChanged { hold, seats: seats.seats(), deadline_ms };
-        self.emit(changes, changed);
+        self.emit(changes, Fact::HoldChanged { hold, seats: seats.seats(), deadline_ms });
         seats
     }
 }

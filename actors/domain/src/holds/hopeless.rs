@@ -34,7 +34,7 @@ impl Sale {
         }
         // Some tickets might no longer admit anyone. Consider only those that do, or reject the hold for that reason.
         if self.may_lack_entry(now_ms) || self.entry_misses_event(now_ms) {
-            let result = self.with_open_entry_for(self.hold_action(request.key), params, now_ms, |sale, params| {
+            let result = self.with_open_entry(self.hold_action(request.key), params, now_ms, |sale, params| {
                 Ok(sale.hopeless_hold(request, params, now_ms))
             });
             return result.unwrap_or_else(Some);

@@ -63,7 +63,7 @@ impl Sale {
                     command: Command::ExpireHolds,
                 };
                 let ttl_ms = until_ms.saturating_sub(self.now_ms).min(VISIT_MAX_MS) as u32;
-                self.hold_picked(&request, &hold, Terms { seats: 1, ttl_ms }, (picked, None), changes);
+                self.hold_picked(&request, &hold, Terms { seats: 1, ttl_ms }, picked, None, changes);
                 return Ok(());
             }
         }

@@ -27,9 +27,9 @@ impl Sale {
     ) -> Result<Done, Rejection> {
         let (terms, composed) = self.compose(request, cmd, self.now_ms)?;
         let PickedTickets { picked, heads, trip, weight } = composed;
-        let limits = (self.seating).check_limits(request.partner, cmd.buyer, request.channel, weight);
+        let limits = self.seating.check_limits(request.partner, cmd.buyer, request.channel, weight);
         match limits.and_then(|()| self.price_of(request, cmd, |_, places| *places = heads, trip)) {
-            Ok(price) => Ok(self.hold_picked(request, cmd, terms, (picked, price), changes)),
+            Ok(price) => Ok(self.hold_picked(request, cmd, terms, picked, price, changes)),
             Err(rejection) => {
                 self.seating.cancel_pick(picked);
                 Err(rejection)
@@ -48,14 +48,12 @@ impl Sale {
         let (partner, channel) = (request.partner, request.channel);
         let terms = self.seating.check_composed_terms(cmd, channel, now_ms)?;
         if terms.seats > 0 || !self.is_linked_hold(cmd.hold) {
-            self.check_pass(cmd, (partner, channel), terms.seats)?;
+            self.check_pass(cmd, partner, channel, terms.seats)?;
         }
-        let tickets = terms.seats;
-        (self.seating).check_limits(partner, cmd.buyer, channel, LimitUsage { tickets, places: 0 })?;
+        self.seating.check_limits(partner, cmd.buyer, channel, LimitUsage { tickets: terms.seats, places: 0 })?;
         self.check_kept_standing(cmd.lines)?;
-        let channel = Some(channel);
         let (closed, spare) = (self.exclusions(cmd), self.spare_for_hold(cmd.hold));
-        let context = SaleContext { channel, now_ms };
+        let context = SaleContext { channel: Some(channel), now_ms };
         let composed = self.seating.compose(cmd, &closed, context, &spare)?;
         Ok((terms, self.unless_departed(composed, now_ms)?))
     }

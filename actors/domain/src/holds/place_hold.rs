@@ -20,7 +20,7 @@ use onsale_core::ids::SeatRef;
 use onsale_core::inventory::Trip;
 use onsale_core::orders::{NewPrice, PriceQuery};
 use onsale_core::outcome::{Done, SeatRuns};
-use onsale_core::price::{PriceLocation, PurchaseOptions, TICKETS_MAX};
+use onsale_core::price::{Price, PriceLocation, PurchaseOptions, TICKETS_MAX};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::{ClosedCategories, LimitUsage, Picked, Seating, Terms};
 
@@ -43,8 +43,7 @@ impl Sale {
         // If admission has ended for some sections or ticket types, keep those out of the hold.
         if self.may_lack_entry(self.now_ms) {
             let (action, now_ms) = (self.hold_action(request.key), self.now_ms);
-            return self
-                .with_open_entry_for(action, cmd, now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
+            return self.with_open_entry(action, cmd, now_ms, |sale, cmd| sale.pick_and_hold(request, cmd, changes));
         }
         self.pick_and_hold(request, cmd, changes)
     }
@@ -69,7 +68,7 @@ impl Sale {
                 return Err(rejection);
             }
         };
-        Ok(self.hold_picked(request, cmd, terms, (picked, price), changes))
+        Ok(self.hold_picked(request, cmd, terms, picked, price, changes))
     }
 
     /// Creates the hold. Here `seats` is the number of tickets.
@@ -79,7 +78,8 @@ impl Sale {
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,
         Terms { seats, ttl_ms }: Terms,
-        (picked, price): (Picked, Option<NewPrice>),
+        picked: Picked,
+        price: Option<NewPrice>,
         changes: &mut Vec<Change>,
     ) -> Done {
         // All checks have passed, and the state changes from here on.
@@ -115,11 +115,7 @@ impl Sale {
         let Some(prices) = self.orders.prices().filter(|prices| !prices.sells_all()) else {
             return ClosedCategories::default();
         };
-        let count = |line: &HoldLine| match line {
-            HoldLine::Seats { count } => *count,
-            HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => *quantity,
-        };
-        let counts: Vec<u16> = cmd.lines.iter().map(count).collect();
+        let counts: Vec<u16> = cmd.lines.iter().map(HoldLine::tickets).collect();
         let default = PurchaseOptions::default();
         ClosedCategories(prices.exclusions(cmd.options.unwrap_or(&default), &counts))
     }
@@ -141,7 +137,7 @@ impl Sale {
     #[inline]
     pub(crate) fn price_replacing(
         &mut self,
-        old_price: Option<&onsale_core::price::Price>,
+        old_price: Option<&Price>,
         request: &Request<'_>,
         cmd: &PlaceHold<'_>,
         fill: impl FnOnce(&Seating, &mut Vec<SeatRef>),
@@ -167,8 +163,7 @@ impl Sale {
         let default = PurchaseOptions::default();
         let options = cmd.options.unwrap_or(&default);
         let has_members = self.extensions.memberships.is_some();
-        let for_member = has_members.then(|| self.member_options(cmd.hold, options));
-        let for_member = for_member.flatten();
+        let for_member = has_members.then(|| self.member_options(cmd.hold, options)).flatten();
         let options = for_member.as_deref().unwrap_or(options);
         let may_be_shared = !options.codes.is_empty() && !self.extensions.shares.is_empty();
         let allowances = if may_be_shared { self.allowances(cmd.hold) } else { Vec::new() };
@@ -189,7 +184,7 @@ impl Sale {
         };
         let mut price = match old_price {
             None => prices.check(&query)?,
-            Some(old_price) => prices.check_change(&query, (old_price, old_date_ms))?,
+            Some(old_price) => prices.check_change(&query, old_price, old_date_ms)?,
         };
         if self.is_season_with_presale(options) {
             self.check_season_presale(request, cmd.hold, price.get())?;
@@ -220,7 +215,7 @@ impl Sale {
             return Err(Rejection::TripInvalid);
         }
         let terms = self.seating.check_terms(cmd, request.channel, self.now_ms)?;
-        self.check_pass(cmd, (request.partner, request.channel), terms.seats)?;
+        self.check_pass(cmd, request.partner, request.channel, terms.seats)?;
         self.seating.check_limits(request.partner, cmd.buyer, request.channel, LimitUsage::from_seats(terms.seats))?;
         self.check_kept_standing(cmd.lines)?;
         Ok(terms)

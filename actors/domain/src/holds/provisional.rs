@@ -74,7 +74,7 @@ impl Sale {
             }
         }
         let section = sections.into_iter().find(|it| {
-            self.passes_by(self.after_sale.timetable.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
+            self.passes_by(self.slot(*it).map(|slot| slot.sold_until_ms), later_ms)
                 || self.passes_by(self.section_entry_ends_ms(*it), later_ms)
                 || self.passes_by(self.departs_ms(*it), later_ms)
                 || self.passes_by(self.batches_end_ms(*it), later_ms)

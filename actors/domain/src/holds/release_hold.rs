@@ -29,8 +29,7 @@ impl Sale {
         let (seats, buyer, partner) = (hold.seats, hold.buyer, hold.partner);
         self.credit_pass(buyer, partner, &seats);
         self.emit_seats(seats.as_slice(), SeatState::Held, SeatState::Free, changes);
-        let released = Fact::HoldReleased { hold: id, buyer, partner };
-        self.emit(changes, released);
+        self.emit(changes, Fact::HoldReleased { hold: id, buyer, partner });
         self.done(0, seats)
     }
 }

@@ -44,8 +44,7 @@ impl Sale {
         }
         self.credit_pass(buyer, partner, &freed);
         self.emit_seats(freed.as_slice(), SeatState::Held, SeatState::Free, changes);
-        let changed = Fact::HoldChanged { hold: id, seats: left, deadline_ms };
-        self.emit(changes, changed);
+        self.emit(changes, Fact::HoldChanged { hold: id, seats: left, deadline_ms });
         Ok(self.done(deadline_ms, freed))
     }
 }

@@ -33,7 +33,7 @@ impl Sale {
     /// Runs the waiting room's due timers, and opens an announced sale if the room has opened.
     pub(crate) fn run_room_timers(&mut self, changes: &mut Vec<Change>) {
         if let Some(room) = &mut self.room
-            && (room.next_event_ms()).is_some_and(|event_ms| event_ms <= self.now_ms)
+            && room.next_event_ms().is_some_and(|event_ms| event_ms <= self.now_ms)
         {
             room.run_timers(self.now_ms);
             self.open_with_room(changes);
@@ -80,7 +80,8 @@ impl Sale {
     pub(crate) fn check_pass(
         &self,
         params: &PlaceHold<'_>,
-        (partner, channel): (PartnerId, ChannelId),
+        partner: PartnerId,
+        channel: ChannelId,
         seats: u32,
     ) -> Result<(), Rejection> {
         if planted(Bug::PassAtTheEdge) {
@@ -102,7 +103,7 @@ impl Sale {
             }
             refusal => refusal.into(),
         })?;
-        self.check_visitor_limit(params, (partner, channel), seats)
+        self.check_visitor_limit(params, partner, channel, seats)
     }
 
     /// Returns whether a pass covers one ticket for each named person. With slots or add-ons, a person can have several.
@@ -116,11 +117,14 @@ impl Sale {
     pub(crate) fn check_visitor_limit(
         &self,
         params: &PlaceHold<'_>,
-        seller: (PartnerId, ChannelId),
+        partner: PartnerId,
+        channel: ChannelId,
         tickets: u32,
     ) -> Result<(), Rejection> {
         match self.room.as_ref().filter(|_| params.token.is_none()) {
-            Some(room) => self.seating.check_visitor_limit(seller, params.buyer, tickets, room.plan().pass_tickets),
+            Some(room) => {
+                self.seating.check_visitor_limit(partner, channel, params.buyer, tickets, room.plan().pass_tickets)
+            }
             None => Ok(()),
         }
     }

@@ -22,8 +22,7 @@ impl Sale {
             _ => self.share_holders(source),
         };
         let of_order = |order| self.loans(order).iter().map(move |loan| (order, *loan));
-        let all = orders.into_iter().flat_map(of_order);
-        all.filter(|(_, loan)| loan.source == source).collect()
+        orders.into_iter().flat_map(of_order).filter(|(_, loan)| loan.source == source).collect()
     }
 
     /// Returns how much of a payment or a share is in other events.

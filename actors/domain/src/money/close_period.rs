@@ -39,4 +39,11 @@ impl Sale {
         self.after_sale.header.closed_ms.push(until_ms);
         no_seats()
     }
+
+    /// Returns whether the payouts of a period leave the tax with the organiser, which is the seller on the invoices.
+    pub fn organiser_keeps_tax(&self, period_end_ms: u64) -> bool {
+        let last_closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
+        let from_ms = self.extensions.holders.untaxed_until_ms.unwrap_or(last_closed_ms);
+        self.has(Feature::OrganiserTax) && period_end_ms > from_ms
+    }
 }

@@ -3,8 +3,7 @@
 //!
 //! A ticket that spans several places, such as a festival pass, is counted under its first, or *primary*, place.
 
-use std::collections::BTreeMap;
-
+use onsale_core::collections::collect_map;
 use onsale_core::features::Feature;
 use onsale_core::ids::{ChannelId, SeatRef};
 use onsale_core::order::OrderState;
@@ -48,15 +47,14 @@ impl SaleImage {
         let categories = categories(&self.venue);
         let category = |place: SeatRef| {
             let section = categories.get(usize::from(place.section));
-            let found = section.and_then(|section| section.get(place.seat as usize));
-            found.copied().unwrap_or(0)
+            section.and_then(|section| section.get(place.seat as usize)).copied().unwrap_or(0)
         };
         let state = prices.state();
         let (lists, prices) = (state.lists, state.of_orders);
         // Logs written before `NetOrderPrices` count the original prices, so their cases are ignored.
         let is_net = Feature::NetOrderPrices.is_active_at(self.level);
         let after_sale = self.after_sale.iter().filter(|_| is_net);
-        let records: BTreeMap<_, _> = after_sale.flat_map(|image| image.cases()).collect();
+        let records = collect_map(after_sale.flat_map(|image| image.cases()));
         for record in records.values().filter(|record| record.withheld() > 0) {
             earnings.total = earnings.total.saturating_add(record.withheld());
             earnings.tax = earnings.tax.saturating_add(record.withheld_tax());
@@ -126,10 +124,7 @@ impl SaleImage {
 fn categories(venue: &Venue) -> Vec<Vec<u16>> {
     let in_section = |section: &SectionPlan| match section {
         SectionPlan::General { category, .. } => vec![*category],
-        SectionPlan::Seated { rows, .. } => {
-            let seats = rows.iter().flat_map(|row| &row.seats);
-            seats.map(|seat| seat.category).collect()
-        }
+        SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).map(|seat| seat.category).collect(),
     };
     venue.sections.iter().map(in_section).collect()
 }

@@ -219,8 +219,7 @@ impl Sale {
 
     /// Returns whether an order was paid with a gift card, or refunded to one.
     pub fn uses_gift_card(&self, order: OrderId) -> bool {
-        let entries = self.gift_entries_of(self.first_order(order));
-        entries.iter().any(|(_, it)| it.kind != EntryKind::Sale)
+        self.gift_entries_of(self.first_order(order)).iter().any(|(_, it)| it.kind != EntryKind::Sale)
     }
 
     pub(crate) fn is_voucher_frozen(&self, key: CardKey) -> bool {
@@ -247,8 +246,7 @@ impl Sale {
     }
 
     fn gift_entries_of(&self, order: OrderId) -> Vec<(EntryId, Entry)> {
-        let all = self.gift_cards().into_iter();
-        Vec::from_iter(all.flat_map(|it| it.entries.range((order, 0), (order, u128::MAX))))
+        Vec::from_iter(self.gift_cards().into_iter().flat_map(|it| it.entries.range((order, 0), (order, u128::MAX))))
     }
 
     pub(crate) fn gift_entry(&self, id: EntryId) -> Option<Entry> {
@@ -283,7 +281,8 @@ impl Sale {
         let amount = new.posted().saturating_sub(old.posted());
         if amount != 0 {
             self.draft(Account::Vouchers, amount.saturating_neg());
-            self.draft_gift_card_cover(amount);
+            let currency = self.currency();
+            self.after_sale.ledger.draft_gift_card_cover(currency, amount);
         }
         amount
     }

@@ -27,7 +27,7 @@ pub use posted::PostedShares;
 pub(crate) use shares::{CachedShares, Parties, Shares};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
-use crate::sale::Sale;
+use crate::event::clock_offsets::ClockOffsets;
 
 /// A `custodian` or a `provider` is an index into `Ledger::custodians`.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -246,8 +246,7 @@ impl Ledger {
 
     /// Returns the balances that are not zero.
     pub fn balances(&self) -> impl Iterator<Item = Leg> {
-        let legs = self.balances.iter().map(|(_, leg)| *leg);
-        legs.filter(|leg| leg.amount != 0)
+        self.balances.iter().map(|(_, leg)| *leg).filter(|leg| leg.amount != 0)
     }
 
     /// Returns how far the sum of the balances is from zero, in minor units.
@@ -286,12 +285,8 @@ impl Ledger {
         }
     }
 
-    /// Drafts the current balances of a payment, multiplied by `sign`. The legs sum to the part that pays for tickets.
-    pub(crate) fn draft_cash(&mut self, payment: &Payment, sign: i64) {
-        self.draft_charges(payment, &payment.charges, sign);
-    }
-
-    fn draft_charges(&mut self, payment: &Payment, charges: &[Charge], sign: i64) {
+    /// Drafts the balances of a payment's charges, multiplied by `sign`. The legs sum to what pays for tickets.
+    pub(crate) fn draft_charges(&mut self, payment: &Payment, charges: &[Charge], sign: i64) {
         for charge in charges {
             let provider = self.provider(payment.provider_of(charge));
             // Each `leg` call drafts an account's debit, then its credit.
@@ -402,17 +397,14 @@ impl Ledger {
         self.digest = self.digest.wrapping_add(hash);
         self.postings.push(posting);
     }
-}
 
-impl Sale {
-    /// Returns a copy of the ledger with dates in place of log times, to be shown or settled.
-    pub fn dated_ledger(&self) -> Ledger {
-        let ledger = self.ledger();
-        if self.extensions.clock_offsets.spans.is_empty() {
-            return ledger.clone();
+    /// Returns a copy with dates in place of log times, to be shown or settled.
+    pub fn dated(&self, offsets: &ClockOffsets) -> Ledger {
+        if offsets.spans.is_empty() {
+            return self.clone();
         }
-        let postings = ledger.postings().map(|it| Posting { at_ms: self.date_of(it.at_ms), ..it.clone() });
-        Ledger::new(ledger.custodians().to_vec(), postings.collect())
+        let postings = self.postings().map(|it| Posting { at_ms: offsets.date_of(it.at_ms), ..it.clone() });
+        Ledger::new(self.custodians.clone(), postings.collect())
     }
 }
 

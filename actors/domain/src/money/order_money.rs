@@ -49,8 +49,7 @@ impl Sale {
     }
 
     pub(crate) fn money_of(&self, order: OrderId) -> OrderMoney {
-        let recorded = self.recorded_money(order).cloned();
-        recorded.unwrap_or_else(|| self.unrecorded_money(order))
+        self.recorded_money(order).cloned().unwrap_or_else(|| self.unrecorded_money(order))
     }
 
     /// Returns whether an order's postings may differ from the plain shares of its price.
@@ -92,8 +91,8 @@ impl Sale {
 
     /// Splits `funds` into ledger shares, in the proportions of `price`.
     pub(crate) fn net_shares(&self, order: OrderId, price: &Price, funds: i64, sections: &[u16]) -> Option<Shares> {
-        let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
-        let list = &self.orders.prices()?.list(price.version)?.list;
+        let channel = self.sold_seats(order)?.channel;
+        let list = self.orders.list_of(price)?;
         let shares = self.shares(order, &list.reduced_to(price, funds, channel), sections)?;
         if shares.total() == funds {
             return Some(shares);

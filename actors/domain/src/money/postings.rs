@@ -26,8 +26,7 @@ impl Sale {
 
     /// Splits a price among the parties to an order.
     pub(crate) fn shares(&self, order: OrderId, price: &Price, sections: &[u16]) -> Option<Shares> {
-        let referral = self.referral_terms(order);
-        self.shares_with(order, price, sections, referral)
+        self.shares_with(order, price, sections, self.referral_terms(order))
     }
 
     /// Works like `shares`, as if the order had this referral code.
@@ -45,17 +44,13 @@ impl Sale {
             channel: self.seating.sold(record.sold)?.channel,
             referral,
         };
-        let price_list = self.orders.prices()?.list(price.version)?;
-        Some(Shares::from_price(price, &price_list.list, sections, parties))
+        Some(Shares::from_price(price, self.orders.list_of(price)?, sections, parties))
     }
 
     /// Splits the price of the tickets that an order has now.
     pub(crate) fn shares_of(&self, order: OrderId) -> Shares {
-        let shares = || {
-            let price = self.orders.price_of(order)?;
-            self.shares(order, price, &self.sections_of(order))
-        };
-        shares().unwrap_or_default()
+        let price = self.orders.price_of(order);
+        price.and_then(|price| self.shares(order, price, &self.sections_of(order))).unwrap_or_default()
     }
 
     /// Returns the section in which each ticket of an order was bought.
@@ -63,11 +58,8 @@ impl Sale {
         if let Some(sections) = self.bought_sections(order) {
             return sections;
         }
-        let record = self.orders.get(order);
-        let sold = record.and_then(|record| self.seating.sold(record.sold));
-        let primary = sold.map(|sold| self.seating.primary_places(&sold.seats));
-        let places = primary.iter().flat_map(|runs| self.places_of(runs));
-        places.map(|place| place.section).collect()
+        let primary = self.sold_seats(order).map(|sold| self.seating.primary_places(&sold.seats));
+        primary.iter().flat_map(|runs| self.places_of(runs)).map(|place| place.section).collect()
     }
 
     /// Announces a new order in the outbox, drafts each party's share of it, and returns its total.
@@ -171,7 +163,7 @@ impl Sale {
     pub(crate) fn draft_cash(&mut self, order: OrderId, sign: i64) {
         if let Some(payment) = self.orders.payments().and_then(|it| it.get(order)) {
             let ledger = &mut self.after_sale.ledger;
-            ledger.draft_cash(payment, sign);
+            ledger.draft_charges(payment, &payment.charges, sign);
             ledger.derive_payment(&self.extensions.holders, payment, sign);
         }
     }

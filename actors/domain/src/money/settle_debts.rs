@@ -16,7 +16,7 @@ use crate::money::ledger::{Account, Cause};
 use crate::money::{Creditor, Debt};
 use crate::orders::till::{Method, Purpose, Tender};
 use crate::sale::Sale;
-use crate::sale::after_sale::{AfterSaleRecord, EventStatus};
+use crate::sale::after_sale::AfterSaleRecord;
 
 impl Sale {
     /// Returns the open debts: those to buyers by order ID, resale profits, then vouchers in the order of their sale.
@@ -41,8 +41,7 @@ impl Sale {
         let balances = self.owes_vouchers().then(|| after_sale.vouchers.entries());
         let unspent = balances.into_iter().flatten().filter(|(key, it)| **it > 0 && !self.is_voucher_frozen(*key));
         let vouchers = unspent.map(|(key, &amount)| {
-            let label = self.after_sale.voucher_labels.get(key);
-            let label = label.cloned().unwrap_or_default();
+            let label = self.after_sale.voucher_labels.get(key).cloned().unwrap_or_default();
             Debt {
                 creditor: Creditor::Voucher { key },
                 amount,
@@ -58,10 +57,9 @@ impl Sale {
     pub fn debt(&self, creditor: Creditor) -> i64 {
         let owed = match creditor {
             Creditor::Buyer { order } => self.recorded_money(order).map(|money| money.unpaid),
-            Creditor::Voucher { key } => self
-                .voucher(key)
-                .filter(|_| !self.is_voucher_frozen(key))
-                .filter(|_| self.after_sale_header().status == EventStatus::Cancelled),
+            Creditor::Voucher { key } => {
+                self.voucher(key).filter(|_| !self.is_voucher_frozen(key)).filter(|_| self.is_event_cancelled())
+            }
             Creditor::Reseller { order } => self.after_sale_record(order).map(|record| {
                 // A bulk transfer pays profits out without marking their orders as paid, so cap the order's unmarked
                 // profit at the total that is still owed.
@@ -90,8 +88,7 @@ impl Sale {
     /// Returns the resale profit that transfers have paid to sellers who are not marked as paid yet.
     fn unassigned_profit(&self) -> i64 {
         let records = self.after_sale.records.entries();
-        let unmarked = sum(records.map(|(_, record)| record.unmarked_profit()));
-        unmarked.saturating_sub(self.profit_owed()).max(0)
+        sum(records.map(|(_, record)| record.unmarked_profit())).saturating_sub(self.profit_owed()).max(0)
     }
 
     /// Returns the resale profit that is left to pay out. What one seller has to pay back does not reduce it.
@@ -105,8 +102,7 @@ impl Sale {
     }
 
     fn owes_vouchers(&self) -> bool {
-        self.after_sale_header().status == EventStatus::Cancelled
-            && self.after_sale.vouchers.iter().any(|left| *left > 0)
+        self.is_event_cancelled() && self.after_sale.vouchers.iter().any(|left| *left > 0)
     }
 
     pub(crate) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> SeatsResult {

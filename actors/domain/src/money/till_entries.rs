@@ -20,7 +20,7 @@ impl Sale {
 
     /// Returns the number on an order's tickets, counted from 1.
     pub fn printed_number(&self, order: OrderId) -> Option<u32> {
-        Some(self.orders.get(order)?.sold.index().saturating_add(1))
+        Some(self.orders.number_of(order)?.saturating_add(1))
     }
 
     /// Runs `work`, and records what it collects or refunds for `orders` without a provider or a voucher.
@@ -56,8 +56,7 @@ impl Sale {
     }
 
     fn net_collected(&self, order: OrderId) -> i64 {
-        let flows = self.partner_cash_flows(order);
-        sum(flows.into_iter().map(|(_, amount)| amount))
+        sum(self.partner_cash_flows(order).into_iter().map(|(_, amount)| amount))
     }
 
     pub(crate) fn set_unpaid(&mut self, order: OrderId, unpaid: i64) {
@@ -79,14 +78,12 @@ impl Sale {
         // The ledger has booked the amount to the order's partner. If another counter handled the money, transfer the
         // amount to that counter's account.
         if counter_of(partner) != counter_of(tender.seller) {
-            let seller = tender.seller;
-            self.draft(Account::Partner { partner: seller }, amount);
+            self.draft(Account::Partner { partner: tender.seller }, amount);
             self.draft(Account::Partner { partner }, amount.saturating_neg());
             self.post(Cause::Transfer, order);
             self.change_after_sale_record(order, |after_sale| {
                 let taken = after_sale.taken_elsewhere.saturating_add(amount.max(0));
-                let funds = after_sale.funds.iter();
-                let direct = funds.filter(|it| it.source == FundSource::Partner);
+                let direct = after_sale.funds.iter().filter(|it| it.source == FundSource::Partner);
                 // Record the amount only if other counters collected all of the order's direct payments. If the partner
                 // collected a part itself, it pays the refunds that it requests, and no other counter owes them.
                 if sum(direct.map(|fund| fund.amount)) <= taken {

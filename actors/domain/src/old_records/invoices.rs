@@ -49,8 +49,7 @@ impl Sale {
     /// Reconstructs the invoice or credit note that the outbox entry at `index` stood for.
     pub(crate) fn level_2_document(&self, index: u32, entry: OutboxEntry) -> Option<IssuedInvoice> {
         let order = self.nth_order(entry.subject).filter(|_| entry.topic.is_level_2_invoicing())?;
-        let mut entries = self.level_2_entries(order);
-        let is_first = entries.position(|(at, _)| at == index)? == 0;
+        let is_first = self.level_2_entries(order).position(|(at, _)| at == index)? == 0;
         let remainder = self.level_2_remainder(order)?;
         let credited = |topic| self.level_2_credit(order, &remainder.amounts, topic);
         // Add the later returns back, to get the balance as of this entry.
@@ -88,14 +87,12 @@ impl Sale {
         let rates = if items.any(|item| matches!(item, InvoiceItem::Ticket { .. })) {
             remainder.by_rate()
         } else {
-            let listed = self.listed_price_of_order(order);
-            let total = listed.map_or(0, |it| it.price.total);
+            let total = self.listed_price_of_order(order).map_or(0, |it| it.price.total);
             self.itemise(order, total).unwrap_or_default().by_rate()
         };
         let weights = rates.into_iter().map(|(rate_ppm, it)| (rate_ppm, it.gross));
         for (rate_ppm, gross) in apportion(amount.saturating_add(credit), weights) {
-            let tax = prorate(gross, rate_ppm.into(), with_tax(rate_ppm));
-            let subtotal = TaxSubtotal { gross, tax };
+            let subtotal = TaxSubtotal { gross, tax: prorate(gross, rate_ppm.into(), with_tax(rate_ppm)) };
             amounts.push(InvoiceItem::Unitemised, rate_ppm, subtotal);
         }
         amounts

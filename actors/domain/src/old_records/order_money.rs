@@ -50,11 +50,9 @@ impl Sale {
         let is_sale = |posting: &&Posting| (posting.order, posting.cause) == (order, Cause::Sale);
         let sale = ledger.postings_at(record.placed_at_ms).filter(is_sale).last()?;
         let index = &self.after_sale.level_2_postings;
-        let later = index.range((order, 0)..=(order, u32::MAX));
-        let later = later.filter_map(|(_, number)| ledger.posting(*number));
+        let later = index.range((order, 0)..=(order, u32::MAX)).filter_map(|(_, number)| ledger.posting(*number));
         let returns = later.clone().filter(|it| it.cause == Cause::Return);
-        let cash_flows = self.partner_cash_flows(order);
-        let collected = cash_flows.into_iter().map(|(_, amount)| amount);
+        let collected = self.partner_cash_flows(order).into_iter().map(|(_, amount)| amount);
         // More partner refunds than return postings means that one was part of an exchange or a resale.
         if collected.clone().filter(|amount| *amount < 0).count() > returns.count() {
             return None;
@@ -63,8 +61,7 @@ impl Sale {
         let credits =
             legs.filter(|leg| leg.account.has_price_share()).map(|leg| (leg.account, leg.amount.wrapping_neg()));
         // The partner's account mixes its share with the money that it collected, so cancel out the latter.
-        let partner = record.partner;
-        let correction = (Account::Partner { partner }, sum(collected));
+        let correction = (Account::Partner { partner: record.partner }, sum(collected));
         Some(credits.chain([correction]).collect())
     }
 

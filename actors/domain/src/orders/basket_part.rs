@@ -81,8 +81,7 @@ impl Basket {
     }
 
     pub(crate) fn part(&self, event: SaleId) -> Result<BasketPart, Rejection> {
-        let part = self.parts.iter().find(|part| part.event == event);
-        part.copied().ok_or(Rejection::UnknownHold)
+        self.parts.iter().find(|part| part.event == event).copied().ok_or(Rejection::UnknownHold)
     }
 
     /// Returns the deal of its payment.
@@ -123,8 +122,7 @@ impl Sale {
 
     /// Returns the holds that wait for a bank transfer to another event, each with its future order.
     pub fn awaited_basket_parts(&self) -> impl Iterator<Item = (OrderId, HoldId)> {
-        let holds = self.extensions.baskets.waiting.keys();
-        holds.filter_map(|hold| Some((self.awaited_basket(*hold)?, *hold)))
+        self.extensions.baskets.waiting.keys().filter_map(|hold| Some((self.awaited_basket(*hold)?, *hold)))
     }
 
     pub(crate) fn awaited_basket(&self, hold: HoldId) -> Option<OrderId> {
@@ -144,8 +142,7 @@ impl Sale {
     }
 
     pub(crate) fn basket_record(&self, order: OrderId) -> Option<&Record> {
-        let record = self.extensions.baskets.records.get(&order);
-        record.filter(|record| self.is_current_record(record))
+        self.extensions.baskets.records.get(&order).filter(|record| self.is_current_record(record))
     }
 
     /// A record counts only while something refers to it, so nothing that ends a basket has to remove it.
@@ -158,7 +155,6 @@ impl Sale {
     }
 
     pub(crate) fn has_basket_order(&self, basket: &Basket, own: BasketPart) -> bool {
-        let order = self.orders.get(basket.order);
-        order.is_some_and(|it| (it.hold, it.partner) == (own.hold, basket.partner))
+        self.orders.get(basket.order).is_some_and(|it| (it.hold, it.partner) == (own.hold, basket.partner))
     }
 }

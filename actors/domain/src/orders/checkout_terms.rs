@@ -22,8 +22,7 @@ stored!(CheckoutTerms: replaced);
 
 impl CheckoutTerms {
     fn get(&self, order: OrderId) -> Option<&Arc<Policy>> {
-        let found = self.replaced.iter().find(|(_, orders)| orders.contains(&order));
-        found.map(|(terms, _)| terms)
+        self.replaced.iter().find(|(_, orders)| orders.contains(&order)).map(|(terms, _)| terms)
     }
 
     /// Adds the orders that have no terms yet.

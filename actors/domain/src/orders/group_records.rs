@@ -56,15 +56,10 @@ impl Sale {
 
     /// Returns whether an order at this price would have to find a group.
     pub(crate) fn needs_group(&self, price: &Price) -> bool {
-        let prices = self.orders.prices();
-        let price_list = prices.and_then(|prices| prices.list(price.version));
-        let Some((groups, price_list)) = self.policy().groups.as_ref().zip(price_list) else {
+        let Some((groups, list)) = self.policy().groups.as_ref().zip(self.orders.list_of(price)) else {
             return false;
         };
-        let mut kinds = (price.tickets.iter()).filter_map(|paid| price_list.list.types.get(usize::from(paid.kind)));
-        kinds.any(|kind| {
-            let mut group_types = groups.types.iter();
-            group_types.any(|id| id.eq_ignore_ascii_case(&kind.id))
-        })
+        let mut kinds = price.tickets.iter().filter_map(|paid| list.types.get(usize::from(paid.kind)));
+        kinds.any(|kind| groups.types.iter().any(|id| id.eq_ignore_ascii_case(&kind.id)))
     }
 }

@@ -7,7 +7,7 @@ use onsale_core::ids::OrderId;
 
 use crate::orders::GroupStage;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ReversalReason};
+use crate::sale::after_sale::ReversalReason;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct OrderHistory {
@@ -42,7 +42,7 @@ impl Sale {
             }
         }
         Some(OrderHistory {
-            number: self.orders.get(order)?.sold.index().saturating_add(1),
+            number: self.orders.number_of(order)?.saturating_add(1),
             ending: self.order_ending(order),
             successors,
         })
@@ -73,9 +73,7 @@ impl Sale {
             ReversalReason::Dispute => OrderEnding::ChargedBack,
             ReversalReason::Voided | ReversalReason::Unsold => OrderEnding::Voided,
             ReversalReason::Imposed if group == Some(GroupStage::LetGo) => OrderEnding::GroupFailed,
-            ReversalReason::Imposed if self.after_sale_header().status == EventStatus::Cancelled => {
-                OrderEnding::EventCancelled
-            }
+            ReversalReason::Imposed if self.is_event_cancelled() => OrderEnding::EventCancelled,
             ReversalReason::Imposed | ReversalReason::Requested | ReversalReason::Goodwill => OrderEnding::Refunded,
         })
     }

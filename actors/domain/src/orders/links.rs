@@ -40,9 +40,7 @@ impl Sale {
 
     /// Returns the number of the order whose policy sets the refund terms, or `u32::MAX` for an unknown order.
     pub(crate) fn terms_number(&self, order: OrderId) -> u32 {
-        let purchase = self.orders.get(self.first_order(order));
-        let record = purchase.or(self.orders.get(order));
-        record.map_or(u32::MAX, |record| record.sold.index())
+        self.orders.number_of(self.first_order(order)).or(self.orders.number_of(order)).unwrap_or(u32::MAX)
     }
 
     /// Returns whether the order's discounts came with a resold ticket. Its buyer is never charged for them.

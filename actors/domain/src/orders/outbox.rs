@@ -3,12 +3,11 @@
 //! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
 //! outbox. A ticket's *place* is its index in its order. A *log level* is a version of the replicated log's rules.
 
-mod acknowledge_messages;
+mod add_buyer_email;
 mod record_attempts;
 mod record_delivery;
 mod rewind_post;
 mod undelivered;
-mod visitors;
 
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
@@ -17,6 +16,7 @@ pub use record_attempts::Attempts;
 pub use record_delivery::Delivery;
 pub use undelivered::{CAUSE_MAX, RETRYING_MAX, UndeliveredMessage};
 
+use crate::orders::vault::Origin;
 use crate::sale::Sale;
 
 /// A pending or delivered notification. Its message is rendered from the state at the time of sending.
@@ -254,9 +254,7 @@ impl OutboxTopic {
     pub(crate) fn is_level_2_invoicing(self) -> bool {
         matches!(self, OutboxTopic::Addressed { invoice: true, .. } | OutboxTopic::Returned { .. })
     }
-}
 
-impl OutboxTopic {
     /// Returns whether the message goes to `Sale::guest`. Only email and SMS carry these.
     pub fn is_for_guest(self) -> bool {
         use OutboxTopic::{GiftCameBack, GiftCancelled, GiftMoved, GiftPassedOn, Given};
@@ -302,8 +300,29 @@ impl Sale {
         if self.vault.total_stored() == 0 && !self.after_sale_header().has_chosen_destinations() {
             return;
         }
-        if let Some(record) = self.orders.get(order) {
-            self.after_sale.notify(self.level, self.now_ms, record.sold.index(), topic);
+        if let Some(number) = self.orders.number_of(order) {
+            self.after_sale.notify(self.level, self.now_ms, number, topic);
+        }
+    }
+
+    /// Notifies an admitted visitor who has a contact. The pass ends at `until_ms`.
+    pub(crate) fn notify_visitor(&mut self, number: u32, until_ms: u64) {
+        let topic = match self.vault.visitor(number).map(|contact| contact.origin) {
+            Some(Origin::Visitor { is_waitlisted: true, .. }) => OutboxTopic::AvailableAgain { until_ms },
+            Some(_) => OutboxTopic::Admitted { until_ms },
+            None => return,
+        };
+        self.after_sale.notify(self.level, self.now_ms, number, topic);
+    }
+
+    /// Confirms a place on the waiting list.
+    pub(crate) fn notify_waitlisted(&mut self, number: u32) {
+        match self.vault.visitor(number).map(|contact| contact.origin) {
+            Some(Origin::Visitor { is_waitlisted: true, .. }) => {
+                self.after_sale.notify(self.level, self.now_ms, number, OutboxTopic::WaitlistJoined);
+            }
+            // A visitor of the waiting room has taken over the number.
+            _ => self.notify_visitor(number, u64::MAX),
         }
     }
 }

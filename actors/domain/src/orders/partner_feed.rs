@@ -49,8 +49,7 @@ impl Sale {
         let mut next = cursor;
         let update = if cursor.placed < end.placed {
             next.placed = cursor.placed.saturating_add(1);
-            let order = self.nth_order_of(partner, cursor.placed);
-            order.map(|order| Update::Order(order, OrderUpdate::Placed))
+            self.nth_order_of(partner, cursor.placed).map(|order| Update::Order(order, OrderUpdate::Placed))
         } else if cursor.changed < end.changed {
             next.changed = cursor.changed.saturating_add(1);
             self.feed_update_at(partner, cursor.changed)
@@ -106,7 +105,7 @@ impl Sale {
 
     /// Announces the refunds and scans of a reinstated order. Those that the feed already has keep their IDs.
     pub fn feed_reinstated(&mut self, id: OrderId, places: impl Iterator<Item = u16>) {
-        let Some(order) = self.orders.get(id).map(|it| it.sold.index()) else {
+        let Some(order) = self.orders.number_of(id) else {
             return;
         };
         for reversal in 0..self.reversals(id).len() as u32 {
@@ -125,7 +124,7 @@ impl Sale {
     }
 
     pub(crate) fn feed_refund(&mut self, order: OrderId, reversal: u32) {
-        if let Some(number) = self.orders.get(order).map(|it| it.sold.index()) {
+        if let Some(number) = self.orders.number_of(order) {
             self.feed_words(FeedTag::Refund, number, &[reversal]);
         }
     }

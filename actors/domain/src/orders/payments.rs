@@ -135,7 +135,7 @@ impl Sale {
         });
         let refunds = owing.flat_map(|payment| {
             let owed =
-                (payment.charges.iter()).flat_map(|charge| charge.due_refunds().map(move |refund| (charge, refund)));
+                payment.charges.iter().flat_map(|charge| charge.due_refunds().map(move |refund| (charge, refund)));
             owed.map(|(charge, refund)| PaymentTask::Refund {
                 order: payment.order,
                 provider: payment.provider_of(charge),
@@ -149,15 +149,19 @@ impl Sale {
         refunds.take(limit).chain(polls.take(limit)).collect()
     }
 
+    /// Returns the payments with a refund that is due or stopped.
+    pub fn owing_payments(&self) -> impl Iterator<Item = &Payment> {
+        self.orders.payments().into_iter().flat_map(Payments::owing)
+    }
+
     /// Returns the payments with a refund that needs staff attention, sorted by order.
     pub fn stopped_payments(&self) -> impl Iterator<Item = &Payment> {
-        let owing = self.orders.payments().into_iter().flat_map(Payments::owing);
-        owing.filter(|payment| payment.has_stopped_refund())
+        self.owing_payments().filter(|payment| payment.has_stopped_refund())
     }
 
     /// Returns the payments with money that matches no order, sorted by order.
     pub fn unmatched_payments(&self) -> impl Iterator<Item = &Payment> {
-        (self.orders.payments().into_iter()).flat_map(Payments::unmatched)
+        self.orders.payments().into_iter().flat_map(Payments::unmatched)
     }
 
     /// Returns each unsettled payment once: first the unmatched, then those with pending refunds, then the open ones.

@@ -150,22 +150,12 @@ impl Loan {
         let repaid = self.amount.saturating_sub(self.left);
         repaid.saturating_sub(self.on_hold).max(0)
     }
-}
 
-impl Loan {
     /// Returns the amount that was claimed and has not come back yet.
     pub(crate) fn claimed(&self) -> i64 {
         self.left.saturating_sub(self.claim.limit).max(0)
     }
-}
 
-impl Purchases {
-    pub fn loans(&self) -> impl Iterator<Item = &Loan> {
-        self.orders.values().flat_map(|it| &it.loans)
-    }
-}
-
-impl Loan {
     /// Returns the part of a charge's unpaid refunds that may be for this loan.
     pub(crate) fn owed_by(&self, charge: &Charge) -> i64 {
         let of_loan = |all: &[Repayment]| Span::total(&Repayment::of_loan(all, self.id));
@@ -174,6 +164,12 @@ impl Loan {
             return charge.owed();
         }
         of_loan(&Repayment::within(charge.repayments(), &unpaid))
+    }
+}
+
+impl Purchases {
+    pub fn loans(&self) -> impl Iterator<Item = &Loan> {
+        self.orders.values().flat_map(|it| &it.loans)
     }
 }
 

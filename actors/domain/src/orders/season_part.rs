@@ -1,13 +1,12 @@
 //! The record that an order is part of a season ticket. `packages::seasons` sells season tickets.
 
-use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
+use onsale_core::ids::{HoldId, PartnerId, SaleId};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use crate::protocol::Refusal;
-use crate::sale::Sale;
 
 /// The status only moves forward, so duplicate and reordered updates are harmless.
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
@@ -41,35 +40,12 @@ impl Season {
     pub(crate) fn is_disputed(&self) -> bool {
         self.dispute.status == DisputeStatus::Open
     }
-}
 
-impl Season {
     /// Returns whether the other events must hear of a dispute now. Before the decision, they may not have their parts.
     pub(crate) fn has_dispute_to_announce(&self) -> bool {
         self.dispute.announced < self.dispute.status && !self.is_pinned()
     }
-}
 
-/// One event's share of the payment, in minor units.
-#[derive(Clone, Copy, Debug, PartialEq, Eq)]
-pub struct Share {
-    /// This event's ID, stored here because a sale does not otherwise know it.
-    pub event: SaleId,
-    /// The amount that pays for the part's remaining tickets.
-    pub left: i64,
-    /// The lowest `left` that was reported to the first event.
-    pub reported: i64,
-}
-
-stored!(Share: event left reported);
-
-impl Share {
-    pub(crate) fn new(event: SaleId, amount: i64) -> Share {
-        Share { event, left: amount, reported: amount }
-    }
-}
-
-impl Season {
     /// Returns this event's share if it has a refund that it has not reported to the first event.
     pub fn unreported(&self) -> Option<Share> {
         self.share.filter(|share| share.left < share.reported)
@@ -93,15 +69,72 @@ impl Season {
 
     /// Sets every event's share to 0, and returns their previous total.
     pub(crate) fn take_shares(&mut self) -> i64 {
-        let shares = self.kept.iter_mut().map(|(_, share)| share);
-        sum(shares.map(core::mem::take))
+        sum(self.kept.iter_mut().map(|(_, share)| share).map(core::mem::take))
     }
-}
 
-impl Season {
     /// Returns whether the first event has decided to take back every part under the refund tiers.
     pub fn is_returned(&self) -> bool {
         self.is_return && !self.is_pinned() && self.refusal.is_none()
+    }
+
+    /// Returns the record of an event that has pinned and sold nothing.
+    pub(crate) fn unsold(terms: Terms) -> Season {
+        Season {
+            terms,
+            others: Vec::new(),
+            standing: SeasonStatus::Unsold,
+            round: PURCHASE_ROUND,
+            stage: Stage::Settled,
+            refusal: None,
+            share: None,
+            kept: Vec::new(),
+            dispute: SeasonDispute::default(),
+            is_return: false,
+            final_refunds: Vec::new(),
+            lost_parts: Vec::new(),
+        }
+    }
+
+    /// Returns the record at the beginning of a cancellation.
+    pub(crate) fn pinned_for(self, round: u32, since_ms: u64) -> Season {
+        Season { round, refusal: None, is_return: false, stage: Stage::Pinned { since_ms, deadline_ms: 0 }, ..self }
+    }
+
+    /// Returns whether this record belongs to the coordinating event.
+    pub fn is_coordinator(&self) -> bool {
+        !self.others.is_empty()
+    }
+
+    pub fn is_pinned(&self) -> bool {
+        matches!(self.stage, Stage::Pinned { .. })
+    }
+
+    pub fn is_idle(&self) -> bool {
+        self.stage == Stage::Settled
+    }
+
+    /// Returns the rejection that directs a caller to the first event.
+    pub(crate) fn redirect_to_coordinator(&self) -> Rejection {
+        Rejection::PartOfSeason { first_event_id: self.terms.first.0 }
+    }
+}
+
+/// One event's share of the payment, in minor units.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub struct Share {
+    /// This event's ID, stored here because a sale does not otherwise know it.
+    pub event: SaleId,
+    /// The amount that pays for the part's remaining tickets.
+    pub left: i64,
+    /// The lowest `left` that was reported to the first event.
+    pub reported: i64,
+}
+
+stored!(Share: event left reported);
+
+impl Share {
+    pub(crate) fn new(event: SaleId, amount: i64) -> Share {
+        Share { event, left: amount, reported: amount }
     }
 }
 
@@ -167,52 +200,3 @@ stored!(Season: terms others [492: 1 is_return, 2 final_refunds, 3 lost_parts] s
 stored!(Terms: first partner hold payment);
 stored!(SeasonStatus: 1 Unsold, 2 Sold, 3 Cancelled);
 stored!(Stage: 1 Pinned { since_ms deadline_ms }, 2 Decided, 3 Settled);
-
-impl Season {
-    /// Returns the record of an event that has pinned and sold nothing.
-    pub(crate) fn unsold(terms: Terms) -> Season {
-        Season {
-            terms,
-            others: Vec::new(),
-            standing: SeasonStatus::Unsold,
-            round: PURCHASE_ROUND,
-            stage: Stage::Settled,
-            refusal: None,
-            share: None,
-            kept: Vec::new(),
-            dispute: SeasonDispute::default(),
-            is_return: false,
-            final_refunds: Vec::new(),
-            lost_parts: Vec::new(),
-        }
-    }
-
-    /// Returns the record at the beginning of a cancellation.
-    pub(crate) fn pinned_for(self, round: u32, since_ms: u64) -> Season {
-        Season { round, refusal: None, is_return: false, stage: Stage::Pinned { since_ms, deadline_ms: 0 }, ..self }
-    }
-
-    /// Returns whether this record belongs to the coordinating event.
-    pub fn is_coordinator(&self) -> bool {
-        !self.others.is_empty()
-    }
-
-    pub fn is_pinned(&self) -> bool {
-        matches!(self.stage, Stage::Pinned { .. })
-    }
-
-    pub fn is_idle(&self) -> bool {
-        self.stage == Stage::Settled
-    }
-
-    /// Returns the rejection that directs a caller to the first event.
-    pub(crate) fn redirect_to_coordinator(&self) -> Rejection {
-        Rejection::PartOfSeason { first_event_id: self.terms.first.0 }
-    }
-}
-
-impl Sale {
-    pub fn season(&self, order: OrderId) -> Option<&Season> {
-        self.seasons.as_ref()?.get(order)
-    }
-}

@@ -143,6 +143,10 @@ impl Sale {
 
     /// Returns the orders with a step to run, starting after `last` and wrapping around.
     pub fn seasons_due(&self, last: OrderId) -> impl Iterator<Item = OrderId> {
-        (self.seasons.iter()).flat_map(move |it| it.with_step_after(last))
+        self.seasons.iter().flat_map(move |it| it.with_step_after(last))
+    }
+
+    pub fn season(&self, order: OrderId) -> Option<&Season> {
+        self.seasons.as_ref()?.get(order)
     }
 }

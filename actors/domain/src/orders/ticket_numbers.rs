@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use onsale_core::collections::collect_map;
 use onsale_core::digest::hash_key;
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
@@ -99,7 +100,7 @@ impl Sale {
     /// Lets every ticket keep its number. Call this when the event gains keyed numbers.
     pub(crate) fn keep_public_numbers(&mut self) {
         let generations = self.ticket_codes.generations();
-        let generations = generations.map(|(ticket, it)| (ticket, u32::from(it).saturating_add(1))).collect();
+        let generations = collect_map(generations.map(|(ticket, it)| (ticket, u32::from(it).saturating_add(1))));
         self.extensions.public_numbers = Arc::new(PublicNumbers { orders: self.orders_placed(), generations });
     }
 
@@ -122,7 +123,7 @@ impl Sale {
     }
 
     fn reinstate_public_numbers(&mut self, recorded: &SaleState, id: OrderId) {
-        let Some(order) = self.orders.get(id).map(|it| it.sold.index()) else {
+        let Some(order) = self.orders.number_of(id) else {
             return;
         };
         for place in (0..=u16::MAX).take(self.issued_ticket_count(id) as usize) {

@@ -119,10 +119,11 @@ fn unpack(key: u128) -> TicketNumber {
 
 impl TicketRecords {
     pub(crate) fn new(records: IdTable<TicketRecord>) -> TicketRecords {
-        let index_keys = records
-            .entries()
-            .flat_map(|(key, record)| record.index_keys().map(move |index_key| (index_key, unpack(key))));
-        TicketRecords { index: index_keys.collect(), records }
+        let mut index = BTreeSet::new();
+        for (key, record) in records.entries() {
+            index.extend(record.index_keys().map(|index_key| (index_key, unpack(key))));
+        }
+        TicketRecords { records, index }
     }
 
     pub(crate) fn get(&self, ticket: TicketNumber) -> Option<&TicketRecord> {

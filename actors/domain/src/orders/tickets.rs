@@ -12,9 +12,10 @@ use onsale_core::rejection::Rejection;
 use onsale_core::ticket::{Ticket, TicketNumber};
 
 use crate::event::sections::SectionStatus;
+use crate::orders::purchase::{SourceKind, SourceStatus};
 use crate::orders::{TicketIndexKey, TicketRecord};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, FundSource};
+use crate::sale::after_sale::FundSource;
 
 /// Selects sections.
 pub(crate) type Filter<'a> = &'a dyn Fn(u16) -> bool;
@@ -27,10 +28,9 @@ impl Sale {
 
     /// Returns whether an order's tickets have only rotating codes.
     pub fn is_rotating_only(&self, order: OrderId) -> bool {
-        self.orders.get(order).is_some_and(|record| {
-            let policy = self.after_sale.policy_at(record.sold.index());
-            policy.is_rotating_only_for(record.partner)
-        })
+        self.orders
+            .get(order)
+            .is_some_and(|record| self.after_sale.policy_at(record.sold.index()).is_rotating_only_for(record.partner))
     }
 
     /// Returns an order's tickets, in the order of its places. After a move to another hall, their numbers may not ascend.
@@ -43,8 +43,7 @@ impl Sale {
         if record.state != OrderState::Paid {
             return Err(Rejection::OrderCancelled);
         }
-        let sold = self.seating.sold(record.sold);
-        let sold = sold.ok_or(Rejection::UnknownOrder)?;
+        let sold = self.seating.sold(record.sold).ok_or(Rejection::UnknownOrder)?;
         let price = self.orders.price_of(id);
         // The after-sale record lists the returned tickets. Only mutation tests plant the bug of ignoring it.
         let after_sale = self.after_sale_record(id).filter(|_| !planted(Bug::TicketsRenumbered));
@@ -90,10 +89,8 @@ impl Sale {
 
     /// Returns the number of tickets that an order had when it was placed.
     pub fn issued_ticket_count(&self, order: OrderId) -> u32 {
-        let record = self.orders.get(order);
-        let sold = record.and_then(|record| self.seating.sold(record.sold));
         let removed = self.after_sale_record(order).map_or(0, |after_sale| after_sale.gone.len() as u32);
-        sold.map_or(0, |sold| self.seating.tickets_in(&sold.seats).saturating_add(removed))
+        self.sold_seats(order).map_or(0, |sold| self.seating.tickets_in(&sold.seats).saturating_add(removed))
     }
 
     pub fn ticket_record(&self, ticket: TicketNumber) -> Option<&TicketRecord> {
@@ -118,7 +115,7 @@ impl Sale {
     /// Works like `is_disputed`, but ignores gift cards: a refund to one makes up for what was taken back.
     pub(crate) fn is_refund_disputed(&self, order: OrderId) -> bool {
         self.has_disputed_source(order, |source| {
-            self.is_suspended(order, source) && self.source_kind(source) != crate::orders::purchase::SourceKind::Voucher
+            self.is_suspended(order, source) && self.source_kind(source) != SourceKind::Voucher
         })
     }
 
@@ -142,7 +139,7 @@ impl Sale {
             (Some(charge), _) => charge.is_disputed(),
             (None, FundSource::Share { id: order }) => {
                 self.season(order).is_some_and(|it| it.is_disputed())
-                    || self.has_share_status(source, crate::orders::purchase::SourceStatus::Disputed)
+                    || self.has_share_status(source, SourceStatus::Disputed)
             }
             (None, _) => false,
         }
@@ -150,9 +147,9 @@ impl Sale {
 
     /// Returns why a paid ticket is currently refused at every gate, regardless of the entry rules.
     pub fn entry_block_reason(&self, ticket: &Ticket) -> Option<Reason> {
-        let is_offered = self.ticket_record(ticket.number).is_some_and(|record| record.offer.is_some());
+        let is_offered = self.is_on_resale(ticket.number);
         let is_disputed = self.is_disputed(ticket.order) && !planted(Bug::DisputedEnters);
-        if self.after_sale_header().status == EventStatus::Cancelled || self.is_section_cancelled(ticket) {
+        if self.is_event_cancelled() || self.is_section_cancelled(ticket) {
             return Some(Reason::Canceled);
         }
         let is_waiting = self.check_not_awaiting_group(ticket.order).is_err();

@@ -69,8 +69,7 @@ pub fn counter_of(partner: PartnerId) -> PartnerId {
 
 impl Sale {
     pub fn lease(&self, order: OrderId) -> Result<&Lease, Rejection> {
-        let lease = self.after_sale_record(order).and_then(|record| record.lease.as_ref());
-        lease.ok_or(Rejection::UnknownOrder)
+        self.after_sale_record(order).and_then(|record| record.lease.as_ref()).ok_or(Rejection::UnknownOrder)
     }
 
     /// Returns an order's till entries, oldest first.

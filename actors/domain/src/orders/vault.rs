@@ -234,8 +234,7 @@ impl Vault {
 
     /// Returns the terms under which an envelope was stored.
     pub fn terms_at(&self, number: u32) -> &Terms {
-        let found = self.header.terms.iter().rfind(|(from, _)| *from <= number);
-        found.map_or(&terms::DEFAULT, |(_, terms)| terms)
+        self.header.terms.iter().rfind(|(from, _)| *from <= number).map_or(&terms::DEFAULT, |(_, terms)| terms)
     }
 
     /// Returns the number of envelopes ever stored.
@@ -259,8 +258,7 @@ impl Vault {
 
     /// Returns the numbers of the envelopes with a tag, starting at `from`.
     pub fn tagged(&self, tag: Tag, from: u32) -> impl DoubleEndedIterator<Item = u32> {
-        let found = self.tagged.range((tag, from)..=(tag, u32::MAX));
-        found.map(|(_, number)| *number)
+        self.tagged.range((tag, from)..=(tag, u32::MAX)).map(|(_, number)| *number)
     }
 
     /// Returns the numbers of the envelopes that were stored for an order, paid or not.
@@ -298,8 +296,7 @@ impl Vault {
 
     /// Returns the envelopes of one purpose, oldest first.
     pub(crate) fn with_purpose(&self, purpose: Purpose) -> impl Iterator<Item = u32> {
-        let all = self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX));
-        all.map(|(_, number)| *number)
+        self.by_purpose.range((purpose, 0)..=(purpose, u32::MAX)).map(|(_, number)| *number)
     }
 
     /// Returns the envelopes whose retention has ended.
@@ -380,9 +377,13 @@ impl Vault {
         &self.waitlist
     }
 
+    fn get_mut(&mut self, number: u32) -> Option<&mut VaultEntry> {
+        self.entries.get_mut(number as usize)?.as_mut()
+    }
+
     /// Replaces an entry's origin, and updates no index.
     pub(crate) fn set_origin(&mut self, number: u32, origin: Origin) {
-        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+        if let Some(entry) = self.get_mut(number) {
             entry.origin = origin;
         }
     }
@@ -402,7 +403,7 @@ impl Vault {
 
     /// Adds an envelope to the count of an address until it is removed.
     pub(crate) fn count_under(&mut self, number: u32, address: Tag) {
-        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+        if let Some(entry) = self.get_mut(number) {
             entry.counted.push(address);
             let orders = self.orders_by_address.entry(address).or_default();
             *orders = orders.saturating_add(1);
@@ -486,7 +487,7 @@ impl Vault {
     /// Replaces an envelope's *wrapped* key (its own key, encrypted with a master key), unless the envelope was removed
     /// or does not match `fingerprint`.
     pub(crate) fn rewrap(&mut self, number: u32, fingerprint: u128, key: &[u8]) {
-        let Some(Some(entry)) = self.entries.get_mut(number as usize) else {
+        let Some(entry) = self.get_mut(number) else {
             return;
         };
         let new = Arc::new(Envelope { key: key.to_vec(), ..Envelope::clone(&entry.envelope) });
@@ -502,7 +503,7 @@ impl Vault {
     }
 
     pub(crate) fn record_miss(&mut self, number: u32, now_ms: u64) {
-        if let Some(Some(entry)) = self.entries.get_mut(number as usize) {
+        if let Some(entry) = self.get_mut(number) {
             (entry.misses, entry.missed_ms) = (entry.misses.saturating_add(1), now_ms);
         }
     }

@@ -8,8 +8,7 @@ impl Sale {
     /// Returns whether a hold is a reservation of the list that has not been extended.
     pub(crate) fn is_waitlist_hold(&self, hold: &Hold) -> bool {
         let lifetime_ms = hold.deadline_ms.saturating_sub(hold.placed_at_ms);
-        let mut parties = self.extensions.waitlist.reserved.iter();
-        parties.any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
+        self.extensions.waitlist.reserved.iter().any(|party| party.hold == hold.id && lifetime_ms <= party.reserve_ms)
     }
 
     /// Returns when a hold's reservation ends, if it is one of the list.

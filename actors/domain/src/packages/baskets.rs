@@ -19,9 +19,8 @@ use onsale_core::stored;
 pub use transaction::BasketWork;
 pub use wait::BasketUpdate;
 
-use crate::orders::basket_part::{Basket, BasketPart, Record};
+use crate::orders::basket_part::{Basket, BasketPart, LatePart, Record};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// The most events in one basket.
 pub const EVENTS_MAX: usize = 10;
@@ -36,7 +35,7 @@ pub struct Baskets {
     pub(crate) waiting: BTreeMap<HoldId, OrderId>,
     /// The record that was examined last.
     swept: u128,
-    pub(crate) late: BTreeMap<OrderId, crate::orders::basket_part::LatePart>,
+    pub(crate) late: BTreeMap<OrderId, LatePart>,
 }
 stored!(Baskets: [634 bounded: 1 late] records waiting swept);
 
@@ -87,10 +86,9 @@ impl Sale {
         Arc::make_mut(&mut self.extensions.baskets)
     }
 
-    pub(crate) fn put_basket(&mut self, basket: &Arc<Basket>, own: BasketPart, shares_email: bool) {
+    pub(crate) fn put_basket(&mut self, basket: &Arc<Basket>, own: BasketPart) -> &mut Record {
         let Baskets { records, swept, .. } = &*self.extensions.baskets;
-        let next = records.range((Excluded(OrderId(*swept)), Unbounded));
-        let next = next.chain(records).take(SWEPT_PER_RECORD);
+        let next = records.range((Excluded(OrderId(*swept)), Unbounded)).chain(records).take(SWEPT_PER_RECORD);
         let next = Vec::from_iter(next.map(|(order, it)| (*order, self.is_current_record(it))));
         for (order, is_current) in next {
             self.baskets_mut().swept = order.0;
@@ -99,8 +97,8 @@ impl Sale {
             }
         }
         self.remove_basket(basket.order);
-        let record = Record { basket: Arc::clone(basket), own, shares_email };
-        self.baskets_mut().records.insert(basket.order, record);
+        let record = Record { basket: Arc::clone(basket), own, shares_email: false };
+        self.baskets_mut().records.entry(basket.order).or_insert(record)
     }
 
     fn remove_basket(&mut self, order: OrderId) {
@@ -132,16 +130,12 @@ impl Sale {
         if self.season(basket.order).is_some() {
             return Err(Rejection::OrderIdInUse);
         }
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         if basket.is_test != self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
         // A group that fails would cancel only this event's part.
-        if self.price_of_hold(own.hold).is_some_and(|it| self.needs_group(&it.price)) {
-            return Err(Rejection::GroupOpen);
-        }
+        self.check_needs_no_group(own.hold)?;
         self.basket_credit(basket, own)?;
         Ok(held)
     }

@@ -28,7 +28,6 @@ pub mod queries;
 pub mod renewal;
 mod returns;
 pub mod round;
-mod standing;
 
 pub use lost_parts::LostPart;
 use onsale_core::ids::{OrderId, PartnerId};

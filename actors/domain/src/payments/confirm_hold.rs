@@ -26,7 +26,7 @@ impl Sale {
         self.check_checkout(held.hold())?;
         self.orders.check_no_open_payment(id)?;
         let new = self.orders.check_new(order)?;
-        Ok(self.sell(held, (order, new), payment, changes))
+        Ok(self.sell(held, order, new, payment, changes))
     }
 
     /// Turns a hold into an order, and posts the sale to the ledger.
@@ -34,12 +34,13 @@ impl Sale {
     pub(crate) fn sell(
         &mut self,
         held: CheckedHold,
-        (order, new): (OrderId, NewOrder),
+        order: OrderId,
+        new: NewOrder,
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> Done {
         let (partner, channel) = (held.hold().partner, held.hold().channel);
-        let seats = self.place_order(held, (order, new), payment, changes);
+        let seats = self.place_order(held, order, new, payment, changes);
         // A sale whose only after-sale state is a schedule has nothing to post and nobody to notify.
         if self.has_after_sale && (self.orders.prices().is_some() || self.after_sale_header().has_chosen_destinations())
         {
@@ -53,7 +54,8 @@ impl Sale {
     pub(crate) fn place_order(
         &mut self,
         held: CheckedHold,
-        (order, new): (OrderId, NewOrder),
+        order: OrderId,
+        new: NewOrder,
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {

@@ -12,7 +12,7 @@ use onsale_core::rejection::Rejection;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::money::ledger::Cause;
 use crate::orders::outbox::OutboxTopic;
-use crate::orders::vault::{Envelope, Origin, Tags};
+use crate::orders::vault::{Envelope, Origin, Tags, VaultEntry};
 use crate::sale::Sale;
 
 impl Sale {
@@ -62,10 +62,8 @@ impl Sale {
                 .filter(|(new, old)| new != old && self.flag_shared_address(order, *new))
                 .map(|(new, _)| new)
                 .collect();
-            let origin = Origin::Order { order };
-            let by_staff = false;
-            let source = (partner, by_staff);
-            let envelope = self.store_envelope(source, origin, contact, old_record.contact, counted);
+            let entry = VaultEntry::new(partner, Origin::Order { order }, contact, self.now_ms);
+            let envelope = self.vault.store(VaultEntry { replaces: old_record.contact, counted, ..entry });
             self.set_contact(order, envelope);
             // Counting the change invalidates the links that were sent to the old email address.
             if self.has(Feature::EmailChanges) && old_record.contact.is_some() && new.mail != old.mail {
@@ -79,10 +77,7 @@ impl Sale {
 
     /// Makes a vault entry the order's contact, and queues a notification to it.
     pub(crate) fn set_contact(&mut self, order: OrderId, envelope: u32) {
-        let tags = |sale: &Sale| {
-            let contact = sale.contact(order);
-            contact.map_or_else(Tags::default, |contact| contact.tags.clone())
-        };
+        let tags = |sale: &Sale| sale.contact(order).map_or_else(Tags::default, |contact| contact.tags.clone());
         self.mark_for_invoicing(order);
         let old = tags(self);
         self.change_after_sale_record(order, |record| record.contact = Some(envelope));

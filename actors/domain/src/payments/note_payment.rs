@@ -63,10 +63,9 @@ impl Sale {
 
         self.changing = true;
         match note {
-            PaymentNote::Refused { reason } => self.change_payment(order, |it| {
-                let details = it.details.get_or_insert_default();
-                details.refusal.clone_from(reason);
-            }),
+            PaymentNote::Refused { reason } => {
+                self.change_payment(order, |it| it.details.get_or_insert_default().refusal.clone_from(reason))
+            }
             PaymentNote::Pending if !payment.is_pending() => self.note_pending(&payment, changes),
             PaymentNote::Abandoned if payment.stage == Stage::Awaiting && !payment.is_pending() => {
                 self.change_payment(order, |it| it.stage = Stage::Over);

@@ -22,14 +22,15 @@ impl Sale {
     pub(crate) fn record_charge(
         &mut self,
         order: OrderId,
-        (name, money): (&ChargeName, Money),
+        name: &ChargeName,
+        money: Money,
         is_open: bool,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let payment = self.payment(order);
         // A bank transfer may arrive in several parts, which are added up first.
         if let Some(transfer) = payment.filter(|it| it.is_transfer_at(name.provider)).cloned() {
-            return self.record_booking(&transfer, (name, money), None, changes);
+            return self.record_booking(&transfer, name, money, None, changes);
         }
         let was_processing = payment.is_some_and(Payment::is_processing);
         let done = self.apply_charge(order, name, money, is_open, changes)?;
@@ -72,10 +73,9 @@ impl Sale {
         }
         let usage = self.seating.limit_usage(&expired.seats);
         let count = usage.tickets;
-        let limits = self.seating.check_limits(partner, buyer, channel, usage);
-        limits.ok()?;
+        self.seating.check_limits(partner, buyer, channel, usage).ok()?;
         let exact = self.exact_seats(&expired.seats);
-        self.check_pass(&exact.to_request(hold), (partner, channel), count).ok()?;
+        self.check_pass(&exact.to_request(hold), partner, channel, count).ok()?;
         let held = self.hold_exact_seats(hold.clone(), &expired.seats, None, changes).ok()?;
 
         if let Some(prices) = self.orders.prices_mut() {

@@ -2,19 +2,21 @@
 //!
 //! It does nothing if that command would be a retry or be refused, so the caller gets that command's own answer.
 
-use onsale_core::ids::{HoldId, PartnerId, SaleId};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, no_seats};
-use crate::money::gift_cards::{EntryId, NO_ORDER};
+use crate::money::gift_cards::{CardKey, NO_ORDER};
 use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn reserve_gift_card(
         &mut self,
-        (partner, hold): (PartnerId, HoldId),
+        partner: PartnerId,
+        hold: HoldId,
         organiser: SaleId,
-        id @ (order, card): EntryId,
+        order: OrderId,
+        card: CardKey,
         amount_max: i64,
     ) -> SeatsResult {
         let can_pay = self.check_counter_hold(hold, partner).is_ok()
@@ -37,7 +39,7 @@ impl Sale {
         }
 
         self.join_gift_cards(organiser, None);
-        self.request_gift_reservation(id, Some(hold), amount)?;
+        self.request_gift_reservation((order, card), Some(hold), amount)?;
         no_seats()
     }
 

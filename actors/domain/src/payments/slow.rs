@@ -14,7 +14,7 @@ use onsale_core::features::Feature;
 use onsale_core::hold::Hold;
 use onsale_core::ids::OrderId;
 use onsale_core::orders::payments::BankAccount;
-use onsale_core::orders::{BankTransfer, Deal, Payment, PaymentDetails, Payments, Stage, WaitStage};
+use onsale_core::orders::{BankTransfer, Deal, Payment, PaymentDetails, Stage, WaitStage};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
@@ -24,7 +24,6 @@ use crate::event::policy::BankTransferPolicy;
 use crate::orders::outbox::{OutboxEntry, OutboxTopic, SlowPaymentStage};
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// A buyer whose debit has failed has at most this long to pay in another way.
 const RETRY_MS: u64 = 86_400_000;
@@ -44,8 +43,7 @@ impl Sale {
 
     /// Returns the bank transfers in every state, in no particular order.
     pub fn bank_transfers(&self) -> impl Iterator<Item = &Payment> {
-        let all = self.orders.payments().into_iter().flat_map(Payments::all);
-        all.filter(|payment| payment.transfer().is_some())
+        self.all_payments().filter(|payment| payment.transfer().is_some())
     }
 
     /// Returns the account that the buyer of a transfer is shown. In test mode, it is one that no bank accepts.
@@ -82,7 +80,7 @@ impl Sale {
         let is_current = match stage {
             SlowPaymentStage::Started | SlowPaymentStage::Reminder | SlowPaymentStage::Underpaid => {
                 payment.map_or_else(|| self.basket(order).is_some(), Payment::is_processing)
-                    && self.after_sale_header().status != EventStatus::Cancelled
+                    && !self.is_event_cancelled()
             }
             SlowPaymentStage::Failed | SlowPaymentStage::Lapsed | SlowPaymentStage::Cancelled => true,
         };
@@ -98,7 +96,7 @@ impl Sale {
     /// Returns whether messages about a cancellation may still need the contacts of ended holds.
     pub(crate) fn is_announcing_cancellation(&self) -> bool {
         self.has(Feature::AwaitedBuyers)
-            && (self.after_sale_header().status == EventStatus::Cancelled || self.has_cancelled_sections)
+            && (self.is_event_cancelled() || self.has_cancelled_sections)
             && self.pending_destinations().next().is_some()
     }
 
@@ -124,7 +122,8 @@ impl Sale {
     /// tickets may not, because they would lock other tickets or events as well as the hold.
     pub(crate) fn check_slow_payment(
         &self,
-        (order, hold): (OrderId, &Hold),
+        order: OrderId,
+        hold: &Hold,
         provider: ShortString,
         deal: Option<&Deal>,
     ) -> Result<Option<Box<PaymentDetails>>, Rejection> {
@@ -191,8 +190,7 @@ impl Sale {
 
     /// Updates the wait after a provider reports a payment's status. `was_processing` is the state before the report.
     pub(crate) fn update_slow_payment_wait(&mut self, order: OrderId, was_processing: bool, changes: &mut Vec<Change>) {
-        let payment = self.payment(order);
-        let Some(payment) = payment.filter(|_| self.has(Feature::SlowPayments)) else {
+        let Some(payment) = self.payment(order).filter(|_| self.has(Feature::SlowPayments)) else {
             return;
         };
         if payment.stage == Stage::Paid {
@@ -211,8 +209,7 @@ impl Sale {
         };
         if payment.charges.is_empty() && payment.transfer().is_none() {
             // The debit failed. Keep the seats briefly, so that the buyer can pay in another way.
-            let until_ms = self.now_ms.saturating_add(RETRY_MS);
-            let until_ms = until_ms.min(held.hold().deadline_ms);
+            let until_ms = self.now_ms.saturating_add(RETRY_MS).min(held.hold().deadline_ms);
             self.move_deadline(held, until_ms, changes);
             self.end_wait(order, Some(SlowPaymentStage::Failed));
         } else {
@@ -253,7 +250,7 @@ impl Sale {
 
     /// Returns a slow payment that needs `SweepOrders` at this time. All do once the event is cancelled.
     pub(crate) fn slow_payment_due(&self, now_ms: u64) -> Option<&Payment> {
-        let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
+        let is_cancelled = self.is_event_cancelled();
         let now_ms = if is_cancelled { u64::MAX } else { now_ms };
         self.orders.payments()?.slow_due(now_ms)
     }
@@ -265,7 +262,7 @@ impl Sale {
                 return;
             };
             let (order, is_processing) = (payment.order, payment.is_processing());
-            if self.after_sale_header().status == EventStatus::Cancelled {
+            if self.is_event_cancelled() {
                 if is_processing && let Ok(held) = self.seating.check_hold(payment.hold, payment.partner) {
                     self.release_held(held, changes);
                 }
@@ -281,8 +278,7 @@ impl Sale {
 
     /// Ends a running wait. Instalments that did not reach the price are owed back.
     pub(crate) fn end_wait(&mut self, order: OrderId, notice: Option<SlowPaymentStage>) {
-        let payment = self.payment(order);
-        let Some(payment) = payment.filter(|it| matches!(it.wait(), WaitStage::Running { .. })) else {
+        let Some(payment) = self.payment(order).filter(|it| matches!(it.wait(), WaitStage::Running { .. })) else {
             return;
         };
         if let Some((name, money)) = payment.instalments() {
@@ -301,8 +297,7 @@ impl Sale {
 
     pub(crate) fn notify_payer(&mut self, order: OrderId, stage: SlowPaymentStage) {
         if self.vault.checkouts(order..=order).next().is_some() {
-            let order = order.0.to_be_bytes();
-            let topic = OutboxTopic::SlowPayment { order, stage };
+            let topic = OutboxTopic::SlowPayment { order: order.0.to_be_bytes(), stage };
             // The order has no number until it is paid, so `u32::MAX` is a placeholder.
             self.after_sale.notify(self.level, self.now_ms, u32::MAX, topic);
         }

@@ -35,17 +35,16 @@ impl Sale {
         let money = self.orders.owed_for(id).ok_or(Rejection::NoPrices)?;
         if money.amount == 0 || planted(Bug::OrderBeforeMoney) {
             let payment = PaymentReference::new(FREE).unwrap_or_default();
-            let done = self.sell(held, (order, new), &payment, changes);
+            let done = self.sell(held, order, new, &payment, changes);
             self.apply_checkout(order);
             return Ok(done);
         }
         // A node without a provider accepts only orders that cost nothing.
         if provider.is_empty() && self.has(Feature::FreeCheckout) {
-            let total = money.amount.unsigned_abs();
-            return Err(Rejection::PriceAboveMaximum { total });
+            return Err(Rejection::PriceAboveMaximum { total: money.amount.unsigned_abs() });
         }
         self.orders.check_payment_capacity()?;
-        let slow = self.check_slow_payment((order, held.hold()), provider, None)?;
+        let slow = self.check_slow_payment(order, held.hold(), provider, None)?;
 
         self.changing = true;
         self.release_gift_card(id, None);

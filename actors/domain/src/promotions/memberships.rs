@@ -18,11 +18,11 @@ pub use cards::{Card, CardChange, CardSelection, CardStatus, PlanCards, Redating
 use onsale_core::collections::{ChunkedSet, Table};
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::price::{SEASON_CLASS, ShortString};
-use onsale_core::stored;
-use onsale_core::stored::Stored;
 use onsale_core::violation::InvariantReporter;
+use onsale_core::{stored, stored_empty};
 pub use period::{Day, Period, Term};
 
+use crate::event::policy::Policy;
 use crate::sale::Sale;
 use crate::sale::organiser::{Organiser, Query};
 
@@ -105,7 +105,7 @@ impl Plan {
 }
 
 /// Returns whether a plan may have this policy. It cannot see which cards were used, so only staff may refund one.
-pub fn suits_plan(policy: &crate::event::policy::Policy) -> bool {
+pub fn suits_plan(policy: &Policy) -> bool {
     policy.returns.as_ref().is_some_and(|it| it.refund_tiers.is_empty() && it.exchange.is_none())
 }
 
@@ -128,13 +128,7 @@ impl Memberships {
 /// Returns the organiser's plans, including any that have been deleted since.
 pub struct ListPlans;
 
-impl Stored for ListPlans {
-    fn put(&self, _: &mut Vec<u8>) {}
-
-    fn take(_: &mut &[u8]) -> Option<Self> {
-        Some(ListPlans)
-    }
-}
+stored_empty!(ListPlans);
 
 impl Query for ListPlans {
     type Output = BTreeSet<SaleId>;
@@ -189,7 +183,8 @@ impl Sale {
         let Some(all) = self.memberships() else {
             return;
         };
-        let reversed: ChunkedSet<_> = all.cards_by_hold.iter().map(|(hold, card)| (card, hold)).collect();
+        let mut reversed = ChunkedSet::default();
+        all.cards_by_hold.iter().for_each(|(hold, card)| reversed.insert((card, hold)));
         claim(
             "the holds of members are indexed by their cards",
             reversed == all.holds_by_card && reversed.iter().all(|(_, hold)| all.claims.get(hold).is_some()),

@@ -11,7 +11,7 @@ use onsale_core::ids::SaleId;
 use onsale_core::stored;
 use onsale_core::stored::Stored as _;
 
-use super::Serial;
+use super::{Protocol, Serial};
 use crate::command::{Message, Service};
 use crate::sale::Sale;
 
@@ -81,8 +81,7 @@ impl Channel {
 impl Batch {
     /// Returns the command for the receiver.
     pub fn delivery(&self) -> Service {
-        let batch = self.clone();
-        Service::DeliverMessages { batch }
+        Service::DeliverMessages { batch: self.clone() }
     }
 
     /// Returns the command for the sender, once the receiver has applied the batch or is known not to exist.
@@ -92,6 +91,26 @@ impl Batch {
             up_to: self.packets.last().map(|it| it.serial).unwrap_or_default(),
             is_gone,
         }
+    }
+}
+
+impl Protocol {
+    /// Returns the next batch for each peer that has messages waiting. `from` is this actor's ID.
+    pub fn deliveries(&self, from: SaleId) -> impl Iterator<Item = Batch> {
+        self.outgoing.keys().map(move |to| self.next_batch(from, *to))
+    }
+
+    pub fn next_batch(&self, from: SaleId, to: SaleId) -> Batch {
+        let queue = self.outgoing.get(&to).into_iter().flatten();
+        let mut size = 0_usize;
+        let packets = queue.enumerate().take_while(|(count, packet)| {
+            size = size.saturating_add(packet.bytes.len());
+            // The directory keeps no partial message, and its batches need not fit a record.
+            let must_follow = to == super::DIRECTORY && packet.offset > 0;
+            must_follow || (*count < BATCH_PACKETS_MAX && size <= BATCH_BYTES_MAX)
+        });
+        let packets = packets.map(|(_, packet)| packet.clone()).collect();
+        Batch { from, to, packets }
     }
 }
 
@@ -111,24 +130,5 @@ impl Sale {
             let queue = self.protocol_mut().outgoing.entry(to).or_default();
             queue.push_back(packet);
         }
-    }
-
-    /// Returns the next batch for each peer that has messages waiting. `from` is this actor's ID.
-    pub fn deliveries(&self, from: SaleId) -> impl Iterator<Item = Batch> {
-        let peers = self.protocol().outgoing.keys();
-        peers.map(move |to| self.next_batch(from, *to))
-    }
-
-    pub fn next_batch(&self, from: SaleId, to: SaleId) -> Batch {
-        let queue = self.protocol().outgoing.get(&to).into_iter().flatten();
-        let mut size = 0_usize;
-        let packets = queue.enumerate().take_while(|(count, packet)| {
-            size = size.saturating_add(packet.bytes.len());
-            // The directory keeps no partial message, and its batches need not fit a record.
-            let must_follow = to == super::DIRECTORY && packet.offset > 0;
-            must_follow || (*count < BATCH_PACKETS_MAX && size <= BATCH_BYTES_MAX)
-        });
-        let packets = packets.map(|(_, packet)| packet.clone()).collect();
-        Batch { from, to, packets }
     }
 }

@@ -5,8 +5,7 @@ use std::sync::Arc;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::stored;
 
-use crate::protocol::{Plan, TransactionId};
-use crate::sale::Sale;
+use crate::protocol::{Plan, Protocol, TransactionId};
 
 /// An orphan, and how many exchanges lie between the watched order and its old order.
 pub type WatchId = (TransactionId, u32);
@@ -30,11 +29,11 @@ impl OrphanWatch {
 /// An order with its event.
 pub type Link = (SaleId, OrderId);
 
-impl Sale {
+impl Protocol {
     /// Notes that the orders of a reversed transaction will not come back.
     pub(crate) fn abandon_watched_orders(&mut self, reversed: &Plan) {
         let orders = reversed.orders();
-        for (&(_, depth), watch) in &mut self.protocol_mut().orphans {
+        for (&(_, depth), watch) in &mut self.orphans {
             let step = watch.step(depth);
             watch.is_abandoned |= step.is_some_and(|[own, _]| orders.contains(&own));
         }

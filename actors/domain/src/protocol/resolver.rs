@@ -12,9 +12,8 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::stored::is_default;
 
-use super::{Plan, Protocol, Serial, Status, Transaction, TransactionId, Update};
+use super::{Plan, Protocol, Refusal, Serial, Status, Transaction, TransactionId, Update};
 use crate::command::Service;
-use crate::protocol::Refusal;
 use crate::sale::Sale;
 
 /// Events are reinstated one by one, and `orders reinstate` starts the resolver after the last. If that command is
@@ -215,7 +214,7 @@ impl Sale {
             self.report_discrepancy(part.name(), record.plan.orders(), finding);
         }
         if matches!(status, Status::Reversed { .. }) {
-            self.abandon_watched_orders(&record.plan);
+            self.protocol_mut().abandon_watched_orders(&record.plan);
         }
         record.status = status;
         self.recap(id, record, changes);

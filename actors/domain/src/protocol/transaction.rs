@@ -21,6 +21,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use super::{Protocol, Serial};
+use crate::command::service::check_len;
 use crate::command::work::Context;
 use crate::command::{Message, Work};
 use crate::sale::Sale;
@@ -106,8 +107,7 @@ impl Status {
     }
 
     pub(crate) fn aborted(event: SaleId, why: Rejection) -> Status {
-        let refusal = Refusal { event, why };
-        Status::Aborted { refusal }
+        Status::Aborted { refusal: Refusal { event, why } }
     }
 }
 
@@ -143,7 +143,7 @@ impl Transaction {
 impl Protocol {
     /// Returns the transactions that `ExpireTransactions` would abort.
     pub fn overdue(&self, now_ms: u64) -> impl Iterator<Item = (&TransactionId, &Transaction)> {
-        (self.open.iter()).filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
+        self.open.iter().filter(move |(_, it)| it.deadline_ms().is_some_and(|at_ms| at_ms <= now_ms))
     }
 
     /// Stores a record as open or closed, and forgets the oldest closed ones if there are too many.
@@ -317,10 +317,7 @@ impl Sale {
 
 /// Splits the events of a new season ticket into the first and the rest. There must be at least two, all distinct.
 pub(crate) fn first_and_others(events: &[SaleId]) -> Result<(SaleId, &[SaleId]), Rejection> {
-    if events.len() > EVENTS_MAX {
-        let max = EVENTS_MAX as u32;
-        return Err(Rejection::TooMuchToKeep { max });
-    }
+    check_len(events.len(), EVENTS_MAX)?;
     let mut sorted = events.to_vec();
     sorted.sort_unstable();
     match events {

@@ -5,7 +5,6 @@
 
 mod debits;
 mod event;
-mod note_reading;
 mod reopen_transfer;
 mod texts;
 mod write_bookings;
@@ -305,7 +304,7 @@ impl Sale {
             for booking in recent() {
                 self.send_booking(booking);
             }
-            for order in self.debited_orders(recent()) {
+            for order in book.debited_orders(recent(), self.level) {
                 self.send_open_debits(order);
             }
         }
@@ -317,13 +316,20 @@ impl Sale {
         let Ok(Organiser { bank, .. }) = self.organiser_mut() else {
             return;
         };
-        let found = (bank.numbers_with(Key::Id { id }.digest()))
+        let found = bank
+            .numbers_with(Key::Id { id }.digest())
             .filter_map(|number| bank.get(number))
             .find(|it| it.counted_shares().contains(share));
         if let Some(mut booking) = found.map(|it| Booking::clone(it)) {
             booking.shares.retain(|it| it != share);
             booking.status = Status::Open { reason: Reason::Refused };
             Arc::make_mut(bank).write(&[Arc::new(booking)], now_ms);
+        }
+    }
+
+    pub(crate) fn send_open_debits(&mut self, order: EventOrder) {
+        if let Some(debits) = self.organiser().map(|it| it.bank.open_debits(order)) {
+            self.send(order.0, Message::OpenDebits { order: order.1, debits });
         }
     }
 }
@@ -369,8 +375,7 @@ impl Query for ReadBook {
                 Vec::from_iter(BTreeSet::from_iter(keys.iter().flat_map(|key| bank.numbers_with(*key))))
             }
             ReadBook::Open { skip, limit } => {
-                let numbers = bank.open.iter().map(|(_, number)| number);
-                numbers.skip(skip as usize).take(limit as usize).collect()
+                bank.open.iter().map(|(_, number)| number).skip(skip as usize).take(limit as usize).collect()
             }
             ReadBook::All { skip, limit } => {
                 (0..bank.count().saturating_sub(skip)).rev().take(limit as usize).collect()

@@ -15,12 +15,11 @@ use onsale_core::orders::{Charge, Payment, TicketMatch};
 use onsale_core::outcome::SeatRuns;
 use onsale_core::price::sum;
 
-use crate::money::postings::withdraw_funds;
 use crate::orders::purchase::SourceStatus;
 use crate::orders::season_part::{Season, SeasonStatus};
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
-use crate::sale::after_sale::{Fund, FundSource};
+use crate::sale::after_sale::FundSource;
 
 /// The most choices of one order's tickets that are priced at once.
 const CHOICES_MAX: usize = 256;
@@ -208,10 +207,7 @@ impl Sale {
 
     /// Returns the part of a removal's refund that goes back to one payment.
     fn refunded_through(&self, payment: OrderId, plan: &Removal) -> i64 {
-        let (mut funds, mut money) = (self.funds(plan.order.id), self.money_of(plan.order.id));
-        let mut repaid = withdraw_funds(&mut funds, plan.price_refund());
-        repaid.extend(withdraw_funds(&mut money.kept, plan.released_refund));
-        repaid.extend(money.premium.map(|premium| Fund { amount: plan.premium, ..premium.fund }));
+        let repaid = self.refunded_funds(plan, 0);
         sum(repaid.iter().filter(|it| it.source == FundSource::Payment { order: payment }).map(|it| it.amount))
     }
 }

@@ -16,9 +16,7 @@ use onsale_core::price::sum;
 
 use crate::command::service::{SeatsResult, no_seats};
 use crate::money::ledger::Cause;
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::purchase::SourceStatus;
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
 
@@ -81,7 +79,7 @@ impl Sale {
         let claimed_here = sum(funded.iter().map(|(_, amount)| *amount).chain([premium, ended_premium]));
         let ends_refunds = settles_loss && (pays || is_fully_owed && self.lent(source) == 0);
         let replaced_by_payee =
-            if ends_refunds { self.replace_charge_refunds((order, index), dispute, claimed_here) } else { None };
+            if ends_refunds { self.replace_charge_refunds(order, index, dispute, claimed_here) } else { None };
         if pays {
             if dispute.stage == DisputeStage::Lost && replaced_by_payee.is_none() {
                 replaced_for_borrowers = self.guess_borrowers_refunds(source, &related, owed_before);
@@ -100,22 +98,18 @@ impl Sale {
             if pays && dispute.stage == DisputeStage::Lost { self.write_off_season_shares(order) } else { 0 };
         // Store the dispute, with the total that the charge still pays for.
         let claimed = sum([claimed_here, season_loss, lent]);
-        self.update_payment_and_draft(order, |orders| {
-            if let Ok(payments) = orders.payments_mut() {
-                payments.update_charge(order, index, |charge| charge.record_dispute(dispute, claimed, now_ms));
-            }
+        self.change_payments_and_draft(order, |payments| {
+            payments.update_charge(order, index, |charge| charge.record_dispute(dispute, claimed, now_ms))
         });
         // Report the change for each affected order, and cancel its tickets if the dispute is lost.
         let season = FundSource::Share { id: order };
         if pays && self.funds(order).iter().any(|fund| fund.source == season) {
-            self.mark_order_changed(order);
-            self.notify(order, OutboxTopic::PaymentChanged);
+            self.announce_payment_change(order);
         }
         for (id, _) in funded {
-            self.mark_order_changed(id);
-            self.notify(id, OutboxTopic::PaymentChanged);
+            self.announce_payment_change(id);
             if dispute.stage == DisputeStage::Lost
-                && let Ok(mut plan) = self.check_removal(id, &[], Repricing::Keep)
+                && let Ok(mut plan) = self.check_full_removal(id)
             {
                 let has_premium = Some(id) == premium_order;
                 plan.premium = if has_premium { premium } else { 0 };

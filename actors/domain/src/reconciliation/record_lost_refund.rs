@@ -12,7 +12,6 @@ use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, check_len, no_seats};
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::season_part::Season;
 use crate::returns::record_outside_refund::ENTRIES_MAX;
 use crate::sale::Sale;
@@ -22,7 +21,8 @@ impl Sale {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        (number, amount): (u16, i64),
+        number: u16,
+        amount: i64,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
@@ -42,8 +42,7 @@ impl Sale {
             charge.adopt_refund(number, amount, now_ms);
             charge.offset_owed(false, now_ms);
         });
-        self.mark_order_changed(order);
-        self.notify(order, OutboxTopic::PaymentChanged);
+        self.announce_payment_change(order);
 
         let paying = self.charge_at(order, index).filter(|it| it.disposition == ChargeDisposition::Pays);
         let refundable = self.payment(order).map_or(0, Payment::refundable);

@@ -7,10 +7,10 @@
 use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SeatRef};
 use onsale_core::orders::Money;
-use onsale_core::outcome::SeatRuns;
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::exchanges::between_events::Exchange;
 use crate::exchanges::{Rebooking, TradeIn};
 use crate::money::ledger::{Account, Cause};
@@ -43,7 +43,7 @@ impl Sale {
         payment: &PaymentReference,
         rebooking: &Rebooking,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         let is_same = |other: &Rebooking| {
             let (a, b) = (&other.trade_in, &rebooking.trade_in);
             other.old_event == rebooking.old_event
@@ -52,7 +52,7 @@ impl Sale {
         };
         let pending = &self.after_sale_header().rebookings;
         if pending.iter().any(is_same) {
-            return Ok(SeatRuns::default());
+            return no_seats();
         }
         if pending.len() >= PENDING_MAX as usize {
             return Err(Rejection::TooMuchToKeep { max: PENDING_MAX });
@@ -61,11 +61,10 @@ impl Sale {
         let (held, new) = self.check_exchange_cart(&exchange)?;
         let cmd = &rebooking.trade_in;
         if cmd.total != price.amount {
-            let most = price.amount.unsigned_abs();
-            return Err(Rejection::AmountNotAllowed { most });
+            return Err(Rejection::AmountNotAllowed { most: price.amount.unsigned_abs() });
         }
 
-        let seats = self.sell(held, (cmd.new_order, new), payment, changes).seats;
+        let seats = self.sell(held, cmd.new_order, new, payment, changes).seats;
         self.take_reservation_contact(hold);
         // New tickets of 100 with a credit of 60 give a book entry of 60 and a payment of 40.
         for (tender, amount) in
@@ -79,7 +78,7 @@ impl Sale {
         Ok(seats)
     }
 
-    pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
         // Decide only once. A repeated command returns the stored decision.
         if self.rebooked(cmd.order, cmd.new_order).is_none()
             && self.trade_in(cmd, cmd.note.as_ref(), |sale| sale.credit_counter(cmd, changes)).is_err()
@@ -88,12 +87,11 @@ impl Sale {
         }
         let decision = self.rebooked(cmd.order, cmd.new_order).filter(|it| it.event == cmd.new_event);
         let reversal = decision.and_then(|it| self.reversals(cmd.order).get(it.reversal? as usize));
-        let seats = reversal.into_iter().flat_map(|it| &it.seats);
-        let seats = seats.map(|&(section, seat)| SeatRef { section, seat });
+        let seats = reversal.into_iter().flat_map(|it| &it.seats).map(|&(section, seat)| SeatRef { section, seat });
         Ok(self.seating.runs_of(seats))
     }
 
-    fn credit_counter(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> Result<SeatRuns, Rejection> {
+    fn credit_counter(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
         let (order, amount, now_ms) = (cmd.order, cmd.credit.saturating_neg(), self.now_ms);
         let old = self.check_quoted_trade_in(cmd, now_ms)?;
         // These steps cannot pass a share on, and only a repeat from before the upgrade still uses them.
@@ -120,20 +118,20 @@ impl Sale {
         order: OrderId,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         let pending = &self.after_sale_header().rebookings;
         let Some(at) = pending.iter().position(|it| it.trade_in.new_order == order) else {
-            return Ok(SeatRuns::default());
+            return no_seats();
         };
         self.changing = true;
         let rebooking = self.after_sale.header.rebookings.remove(at);
         // A test sale may have been reset.
         let Some(partner) = self.orders.get(order).map(|it| it.partner) else {
-            return Ok(SeatRuns::default());
+            return no_seats();
         };
         if is_agreed {
             self.copy_personal_data(partner, order, &rebooking.holders, rebooking.contact.as_ref());
-            return Ok(SeatRuns::default());
+            return no_seats();
         }
         // The old event has refused, so cancel the new order and reverse its till entries.
         let plan = self.check_take_back(order, &[]).ok();

@@ -9,11 +9,9 @@ use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
 use crate::holds::add_ons::sections;
-use crate::orders::parties::AddOnLinks;
-use crate::orders::parties::links::Party;
+use crate::orders::parties::{AddOnLinks, Party};
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     /// Checks that a party's add-ons still have tickets if the `new` places replace the `old` tickets.
@@ -29,8 +27,7 @@ impl Sale {
             let heads = self.primary_places(new);
             all.extend(self.places_of(&heads).map(|it| it.section));
         }
-        let balances = self.seating.add_on_balances(&all);
-        let lacking = balances.into_iter().find(|(_, balance)| *balance < 0);
+        let lacking = self.seating.add_on_balances(&all).into_iter().find(|(_, balance)| *balance < 0);
         lacking.map_or(Ok(()), |(section, _)| Err(Rejection::AdditionAlone { section }))
     }
 
@@ -53,7 +50,7 @@ impl Sale {
         for key in Vec::from_iter(links.flat_map(|it| it.unsettled.iter().copied())) {
             let mut party = self.add_on_links().parties.get(&key).cloned().unwrap_or_default();
             // A cancellation refunds every order anyway. After a refusal, the next command tries again.
-            let is_cancelled = self.after_sale_header().status == EventStatus::Cancelled;
+            let is_cancelled = self.is_event_cancelled();
             if is_cancelled || self.end_orphans(&party, changes).is_ok() {
                 party.orders.retain(|order| self.is_paid(*order));
                 party.holds.retain(|hold| self.seating.hold(*hold).is_some());

@@ -8,9 +8,9 @@ mod join_group;
 use onsale_core::change::Change;
 use onsale_core::check_in::normalize_name;
 use onsale_core::digest::hash_key;
-use onsale_core::ids::{OrderId, PartnerId};
+use onsale_core::ids::{HoldId, OrderId, PartnerId};
+use onsale_core::rejection::Rejection;
 
-use super::removal::Repricing;
 use crate::orders::{Group, GroupStage};
 use crate::sale::Sale;
 
@@ -57,7 +57,7 @@ impl Sale {
             self.after_sale.header.processed_group_deadlines =
                 self.after_sale_header().processed_group_deadlines.saturating_add(1);
             let mut to_refund = vec![order];
-            let waiting = (self.group_membership(order)).filter(|it| it.stage == GroupStage::Waiting);
+            let waiting = self.group_membership(order).filter(|it| it.stage == GroupStage::Waiting);
             let named = waiting.filter(|it| !it.group.is_empty()).zip(self.orders.get(order));
             if let Some(key) = named.map(|(it, record)| group_key(record.partner, &it.group)) {
                 // The order has joined a group, whose deadline replaces its own. If that is still ahead, refund nobody
@@ -74,10 +74,9 @@ impl Sale {
             }
             // A deadline that refunds nobody still counts as 1, so that the loop stays bounded.
             work = work.saturating_add(to_refund.len().max(1) as u32);
-            // An empty list of tickets means the whole order.
             for order in to_refund {
                 if self.end_group_wait(order, GroupStage::LetGo)
-                    && let Ok(plan) = self.check_removal(order, &[], Repricing::Keep)
+                    && let Ok(plan) = self.check_full_removal(order)
                 {
                     self.refund(plan, changes);
                 }
@@ -94,5 +93,10 @@ impl Sale {
             });
         }
         is_waiting
+    }
+
+    pub(crate) fn check_needs_no_group(&self, hold: HoldId) -> Result<(), Rejection> {
+        let needs_group = self.price_of_hold(hold).is_some_and(|it| self.needs_group(&it.price));
+        if needs_group { Err(Rejection::GroupOpen) } else { Ok(()) }
     }
 }

@@ -1,10 +1,9 @@
 //! The lender's side: it repays the source when a share falls, and tells borrowers what happens to that source.
 
 mod borrower;
-mod guessed_refunds;
 mod recovery;
 mod replaced_refunds;
-mod sell;
+pub(super) mod sell;
 mod suspension;
 
 use onsale_core::change::Change;
@@ -59,8 +58,7 @@ impl Sale {
         let (own @ (_, order), borrower) = (share.lender, (peer, share.order));
         let Some(mut loan) = self.loans(order).iter().find(|it| it.id == id).copied() else {
             if left < share.amount && !status.has_ended() && !self.rules().test_mode {
-                let why = Rejection::UnknownPayment;
-                self.report_discrepancy(SUBJECT, vec![own, borrower], Finding::Lost { why });
+                self.report_discrepancy(SUBJECT, vec![own, borrower], Finding::Lost { why: Rejection::UnknownPayment });
             }
             return;
         };
@@ -100,8 +98,7 @@ impl Sale {
 
     /// Refunds what an order has lent to an event whose part is lost.
     pub(crate) fn recall_loans(&mut self, order: OrderId, event: SaleId) {
-        let loans = self.loans(order).iter();
-        for borrower in Vec::from_iter(loans.map(|it| it.borrower).filter(|it| it.0 == event)) {
+        for borrower in Vec::from_iter(self.loans(order).iter().map(|it| it.borrower).filter(|it| it.0 == event)) {
             self.recall_from(order, borrower);
         }
     }

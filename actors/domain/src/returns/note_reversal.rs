@@ -57,13 +57,9 @@ impl Sale {
         if let Some(old) = old {
             self.vault.remove(old);
         }
-        let origin = Origin::Note { order };
-        let by_staff = true;
-        let owner = (partner, by_staff);
-        let number = note.map(|note| self.store_envelope(owner, origin, note, None, Vec::new()));
+        let number = note.map(|note| self.store_staff_envelope(partner, Origin::Note { order }, note));
         self.change_after_sale_record(order, |record| {
-            let money = record.money.as_mut();
-            if let Some(reversal) = money.and_then(|it| it.reversals.get_mut(index)) {
+            if let Some(reversal) = record.money.as_mut().and_then(|it| it.reversals.get_mut(index)) {
                 reversal.note = number;
             }
         });

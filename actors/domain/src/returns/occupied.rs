@@ -7,7 +7,6 @@ use onsale_core::seating::OCCUPIED;
 use onsale_core::ticket::Ticket;
 
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     /// Returns the places of the tickets whose last scan is an entry.
@@ -17,7 +16,7 @@ impl Sale {
                 && !self.is_section_cancelled(ticket)
         };
         let inside: Vec<Ticket> = tickets.iter().filter(is_inside).copied().collect();
-        if inside.is_empty() || self.after_sale_header().status == EventStatus::Cancelled {
+        if inside.is_empty() || self.is_event_cancelled() {
             return SeatRuns::default();
         }
         self.places_of_tickets(&inside)

@@ -10,17 +10,24 @@ use onsale_core::rejection::Rejection;
 
 use super::record_outside_refund::ENTRIES_MAX;
 use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
-use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
 
+pub(crate) struct ManualRefund<'a> {
+    /// 0 means all that is due.
+    pub amount: i64,
+    pub reference: &'a String,
+    pub at_provider: bool,
+    /// Without it, other funds cover only unmatched money (which pays for no order) and the refunds that the provider
+    /// has refused for good, because it may still pay the rest.
+    pub force: bool,
+}
+
 impl Sale {
-    /// An `amount` of 0 means all that is due. Without `force`, other funds cover only unmatched money (which pays for
-    /// no order) and the refunds that the provider has refused for good, because it may still pay the rest.
     pub(crate) fn record_manual_refund(
         &mut self,
-        (order, name): (OrderId, &ChargeName),
-        (amount, reference): (i64, &String),
-        (at_provider, force): (bool, bool),
+        order: OrderId,
+        name: &ChargeName,
+        ManualRefund { amount, reference, at_provider, force }: ManualRefund<'_>,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         check_texts([reference])?;
@@ -72,8 +79,7 @@ impl Sale {
         }
         let now_ms = self.now_ms;
         self.change_charge(order, index, |charge| charge.pay_manually(refund, needs_refusal, now_ms));
-        self.mark_order_changed(order);
-        self.notify(order, OutboxTopic::PaymentChanged);
+        self.announce_payment_change(order);
         self.review_open_debits(order);
         no_seats()
     }

@@ -15,10 +15,8 @@ use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
 use crate::money::ledger::Cause;
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::purchase::SourceStatus;
 use crate::orders::season_part::{Season, SeasonStatus};
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::{FundSource, ReversalReason};
 
@@ -53,8 +51,7 @@ impl Sale {
         if !is_new {
             return no_seats();
         }
-        self.mark_order_changed(order);
-        self.notify(order, OutboxTopic::PaymentChanged);
+        self.announce_payment_change(order);
         self.assign_advance(order, index, changes)
     }
 
@@ -79,8 +76,7 @@ impl Sale {
         let charge = self.charge_at(order, index);
         // Only a charge that pays for the order, unlike an unmatched one, can affect its tickets.
         let pays = charge.is_some_and(|it| it.disposition == ChargeDisposition::Pays);
-        let payment = self.payment(order).filter(|_| pays);
-        let refundable = payment.map_or(0, Payment::refundable);
+        let refundable = self.payment(order).filter(|_| pays).map_or(0, Payment::refundable);
         let (amount, mut seats) = (advance(self), SeatRuns::default());
         // Then take the rest from the tickets, and cancel them if it covers all that is refundable. A season ticket's
         // `kept` lists each event's unrefunded share.
@@ -123,11 +119,7 @@ impl Sale {
         let amount = advance.min(payment.map_or(0, Payment::refundable));
         let now_ms = self.now_ms;
         if amount > 0 {
-            self.update_payment_and_draft(order, |orders| {
-                if let Ok(payments) = orders.payments_mut() {
-                    payments.schedule_refund(order, amount, false, now_ms);
-                }
-            });
+            self.change_payments_and_draft(order, |payments| payments.schedule_refund(order, amount, false, now_ms));
             self.withdraw_refund_cards(order, amount);
             self.after_sale.ledger.draft_loss();
             self.post(Cause::Refund, order);
@@ -136,8 +128,7 @@ impl Sale {
 
     /// Returns whether the merchant has given back only what an exchange cost on top of the old tickets.
     fn is_waived_surcharge(&self, order: OrderId, index: usize) -> bool {
-        let charge = self.charge_at(order, index);
-        let mut refunds = charge.into_iter().flat_map(|it| &it.outside_refunds().refunds);
+        let mut refunds = self.charge_at(order, index).into_iter().flat_map(|it| &it.outside_refunds().refunds);
         let is_credit =
             |source| source != FundSource::Payment { order } && !matches!(source, FundSource::Voucher { .. });
         self.funds(order).iter().any(|fund| is_credit(fund.source))
@@ -148,7 +139,7 @@ impl Sale {
     fn end_refunded_orders(&mut self, payment: OrderId, changes: &mut Vec<Change>) -> SeatRuns {
         let mut seats = SeatRuns::default();
         for order in self.orders_funded_by(payment) {
-            if let Ok(plan) = self.check_removal(order, &[], Repricing::Keep) {
+            if let Ok(plan) = self.check_full_removal(order) {
                 seats = self.refund(self.with_released(self.with_premium(plan)), changes);
             }
         }

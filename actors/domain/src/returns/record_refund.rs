@@ -1,8 +1,7 @@
 //! `RecordRefund`: records a refund's result as reported by the payment provider. A failed refund is owed again.
 //!
-//! A charge is *lost* if its dispute was lost. `update_payment_and_draft` changes a payment and drafts the matching ledger entries,
-//! which `post` then writes. An *advance* is money that was refunded outside the sale and has not yet been offset
-//! against a refund that is owed.
+//! A charge is *lost* if its dispute was lost. An *advance* is money that was refunded outside the sale and has not yet
+//! been offset against a refund that is owed.
 
 use onsale_core::change::Change;
 use onsale_core::features::Feature;
@@ -12,7 +11,6 @@ use onsale_core::outcome::{Done, SeatRuns};
 use onsale_core::rejection::Rejection;
 
 use crate::money::ledger::Cause;
-use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
 
 impl Sale {
@@ -51,8 +49,7 @@ impl Sale {
                 self.change_charge(order, index, |charge| charge.retry_lost_refund(number, now_ms));
             }
             seats = self.assign_advance(order, index, changes)?;
-            self.mark_order_changed(order);
-            self.notify(order, OutboxTopic::PaymentChanged);
+            self.announce_payment_change(order);
         }
         Ok(self.done(0, seats))
     }

@@ -27,8 +27,7 @@ impl Sale {
         self.check_unleased(order)?;
         self.check_credited(order)?;
         let money = self.money_of(order);
-        let reversals = money.reversals.iter();
-        let earlier = reversals.filter(|it| it.reason == ReversalReason::Goodwill);
+        let earlier = money.reversals.iter().filter(|it| it.reason == ReversalReason::Goodwill);
         check_len(earlier.count().saturating_add(1), REFUNDS_MAX)?;
         let mut funds = [self.funds(order), money.kept].concat();
         funds.extend(money.premium.map(|premium| premium.fund));

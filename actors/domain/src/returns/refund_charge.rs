@@ -1,7 +1,6 @@
 //! `RefundCharge`: refunds an unmatched charge, one that pays for no order, after staff have reviewed it.
 //!
-//! `update_payment_and_draft` changes a payment and drafts the matching ledger entries, which `post` then writes. `Cause::Stray` marks
-//! postings of money that pays for no order.
+//! `Cause::Stray` marks the postings of such money.
 
 use onsale_core::ids::OrderId;
 use onsale_core::outcome::{Done, SeatRuns};

@@ -95,7 +95,7 @@ impl Sale {
             return self.price_shared_remainder(order.id, remaining_sections, order.channel);
         }
         let buyer = self.seating.buyer(order.partner, order.buyer);
-        self.orders.prices()?.price_remaining(original, (order.channel, buyer), remaining_sections, &self.add_ons())
+        self.orders.prices()?.price_remaining(original, order.channel, buyer, remaining_sections, &self.add_ons())
     }
 
     /// Returns the value of the removed tickets and its ledger shares: the order's funds minus those that `rest` needs.

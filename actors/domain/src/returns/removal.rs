@@ -87,6 +87,11 @@ impl Removal {
         self.worth.saturating_sub(self.price_refund())
     }
 
+    /// Returns the positions of the removed tickets in their order.
+    pub(crate) fn places(&self) -> Vec<u16> {
+        self.tickets.iter().map(|it| it.number.place).collect()
+    }
+
     pub(crate) fn with_reason(self, reason: ReversalReason) -> Removal {
         Removal { reason, ..self }
     }
@@ -125,7 +130,6 @@ impl Sale {
             // This fails with the specific reason: the ticket was returned, or never existed.
             self.ticket_of(id, *place)?;
         }
-        // Separate the removed tickets from the remaining ones.
         let is_removed = |ticket: &Ticket| places.is_empty() || places.binary_search(&ticket.number.place).is_ok();
         let remaining_sections: Vec<Option<u16>> =
             all.iter().map(|ticket| (!is_removed(ticket)).then(|| self.bought_place(ticket).section)).collect();
@@ -173,6 +177,11 @@ impl Sale {
         })
     }
 
+    /// Plans the removal of all of an order's tickets.
+    pub(crate) fn check_full_removal(&self, id: OrderId) -> Result<Removal, Rejection> {
+        self.check_removal(id, &[], Repricing::Keep)
+    }
+
     /// Rejects tickets that the buyer may not give up because they are used, disputed or leased to a box office.
     pub(crate) fn check_unused(&self, order: OrderId, tickets: &[Ticket]) -> Result<(), Rejection> {
         self.check_not_gift_cards()?;
@@ -218,8 +227,7 @@ impl Sale {
         };
         if !self.is_paid(id) {
             // A refund of 0 marks the order as ended on a charge that is partly retained or credited.
-            let source = FundSource::Payment { order: id };
-            self.repay(partner, Fund { source, amount: 0 });
+            self.repay(partner, Fund { source: FundSource::Payment { order: id }, amount: 0 });
         }
         result
     }
@@ -308,8 +316,7 @@ impl Sale {
         }
         self.mark_order_changed(order.id);
         self.emit_seats(freed.as_slice(), SeatState::Sold, SeatState::Free, changes);
-        let order = order.id;
-        self.emit(changes, Fact::OrderShrunk { order, seats });
+        self.emit(changes, Fact::OrderShrunk { order: order.id, seats });
         freed
     }
 }

@@ -1,7 +1,7 @@
 //! Takes money back out of an order. Every refund, exchange and chargeback is such a *reversal*.
 
 use onsale_core::ids::{OrderId, PartnerId};
-use onsale_core::orders::{Charge, Payee};
+use onsale_core::orders::{Charge, Payee, Payments};
 
 use crate::money::ledger::{Account, Cause, PostedShares, Shares};
 use crate::money::order_money::merge;
@@ -9,7 +9,7 @@ use crate::money::postings::withdraw_funds;
 use crate::orders::outbox::OutboxTopic;
 use crate::orders::purchase::SourceKind;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, Fund, FundSource, OrderMoney, Premium, Reversal, ReversalReason};
+use crate::sale::after_sale::{Fund, FundSource, OrderMoney, Premium, Reversal, ReversalReason};
 
 /// A reversal in progress. Call `Sale::begin_reversal` before the order changes, and `Sale::reverse` to finish.
 #[must_use]
@@ -147,7 +147,7 @@ impl Sale {
             after_sale.returned = after_sale.returned.saturating_add(record.amount())
         });
         self.cap_season_refunds(order);
-        if record.tickets > 0 && self.after_sale_header().status == EventStatus::Cancelled {
+        if record.tickets > 0 && self.is_event_cancelled() {
             self.reclaim_exchange_fees(order);
         }
         let number = money.reversals.len() as u32;
@@ -203,5 +203,16 @@ impl Sale {
         pending.repay_retained(max, |source| reason == ReversalReason::Dispute || !self.has_lost_dispute(source));
         self.reverse(pending);
         self.post(Cause::Return, order);
+    }
+
+    /// Reports a change of an order's money in the order feed and the outbox.
+    pub(crate) fn announce_payment_change(&mut self, order: OrderId) {
+        self.mark_order_changed(order);
+        self.notify(order, OutboxTopic::PaymentChanged);
+    }
+
+    /// Changes an order's payment, if the event has payments, and drafts the matching ledger entries.
+    pub(crate) fn change_payments_and_draft(&mut self, order: OrderId, change: impl FnOnce(&mut Payments)) {
+        self.update_payment_and_draft(order, |orders| orders.payments_mut().ok().map(change));
     }
 }

@@ -151,9 +151,8 @@ impl Sale {
         let mut removal = self.check_removal(order, places, repricing)?;
         removal.reason = ReversalReason::Requested;
         self.check_unused(order, &removal.tickets)?;
-        let is_gift = |ticket: &Ticket| self.ticket_record(ticket.number).is_some_and(|record| record.is_given);
         // A gift is returned only if the request names it explicitly.
-        if places.is_empty() && removal.tickets.iter().any(is_gift) {
+        if places.is_empty() && removal.tickets.iter().any(|ticket| self.is_given_away(ticket.number)) {
             return Err(Rejection::TicketGivenAway);
         }
         // Use the policy of the purchase. Only mutation tests plant the bug of using the newest one.

@@ -14,7 +14,7 @@ use onsale_core::ticket::Ticket;
 use crate::orders::Lineage;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, Fund, ReversalReason};
+use crate::sale::after_sale::{Fund, ReversalReason};
 
 impl Sale {
     pub(crate) fn change_lineage(&mut self, order: OrderId, change: impl FnOnce(&mut Lineage)) {
@@ -41,17 +41,16 @@ impl Sale {
             return Vec::new();
         };
         let first = self.first_order(order);
-        let lineage = self.lineage(first);
-        let later = lineage.into_iter().flat_map(|it| &it.relatives);
+        let later = self.lineage(first).into_iter().flat_map(|it| &it.relatives);
         let all = [first].into_iter().chain(later.copied());
         all.filter_map(|order| Some((order, price(order)?))).filter(|(_, price)| price.origin == own.origin).collect()
     }
 
-    /// Collects the valid tickets of the related orders. `with_own` includes those of `order` itself.
-    pub(crate) fn shared_tickets(&self, order: OrderId, with_own: bool) -> PriceWithSections {
+    /// Collects the valid tickets of the related orders. Those of `except` are left out.
+    fn shared_tickets(&self, order: OrderId, except: Option<OrderId>) -> PriceWithSections {
         let mut all = PriceWithSections::default();
         for (other, price) in self.related_orders(order) {
-            if self.is_paid(other) && (with_own || other != order) {
+            if self.is_paid(other) && Some(other) != except {
                 all.join(price, &self.sections_of(other));
                 // Count a ticket that was resold for less at its original price.
                 if let Some((paid, lineage)) = all.price.tickets.last_mut().zip(self.lineage(other)) {
@@ -64,9 +63,9 @@ impl Sale {
 
     /// Collects the purchase's tickets that would remain after the planned return `removal`.
     pub(crate) fn remaining_tickets(&self, removal: &Removal) -> PriceWithSections {
-        let mut all = self.shared_tickets(removal.order.id, false);
+        let mut all = self.shared_tickets(removal.order.id, Some(removal.order.id));
         if let Some(rest) = &removal.remaining_price {
-            let sections = (removal.remaining.iter()).map(|it| self.bought_place(it).section);
+            let sections = removal.remaining.iter().map(|it| self.bought_place(it).section);
             all.join(rest, &Vec::from_iter(sections));
         }
         all
@@ -84,8 +83,7 @@ impl Sale {
     }
 
     fn total_withheld(&self, order: OrderId) -> i64 {
-        let related = self.related_orders(order).into_iter();
-        sum(related.map(|(order, _)| self.withheld(order)))
+        sum(self.related_orders(order).into_iter().map(|(order, _)| self.withheld(order)))
     }
 
     /// Returns the unearned discount that earlier returns could not withhold.
@@ -96,7 +94,7 @@ impl Sale {
 
     /// Returns the purchase's current unearned discount.
     pub(crate) fn unearned_now(&self, order: OrderId) -> i64 {
-        let mut all = self.shared_tickets(order, true);
+        let mut all = self.shared_tickets(order, None);
         // If the order shares no discounts (origin 0), `all` is still empty, and only its own tickets count.
         let own = self.listed_price_of_order(order);
         if let Some(own) = own.filter(|own| own.price.origin == 0) {
@@ -123,7 +121,7 @@ impl Sale {
         let list = &priced.price_list.list;
         let mut rest = list.price_subset(&priced.price, remaining_sections, channel);
         // Judge the discounts over all related tickets, and take what is newly unearned from this order's tickets.
-        let mut all = self.shared_tickets(order, false);
+        let mut all = self.shared_tickets(order, Some(order));
         let sections = Vec::from_iter(remaining_sections.iter().flatten().copied());
         all.join(&rest, &sections);
         let unearned = self.unearned_discounts(order, all);
@@ -177,7 +175,7 @@ impl Sale {
     /// Returns, for each order, the retained money that becomes refundable after `removal`. For a cancelled event it
     /// covers only `order`, because the cancellation visits every order.
     fn releasable(&self, order: OrderId, removal: Option<&Removal>) -> Vec<(OrderId, i64)> {
-        if self.after_sale_header().status == EventStatus::Cancelled {
+        if self.is_event_cancelled() {
             let all = self.lineage(order).map(|it| it.withheld.saturating_add(it.retained));
             return Vec::from_iter(all.map(|amount| (order, amount)));
         }

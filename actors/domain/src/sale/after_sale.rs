@@ -169,8 +169,7 @@ impl AfterSale {
 
     /// Returns the policy under which an order was placed.
     pub(crate) fn policy_at(&self, order: u32) -> &Arc<Policy> {
-        let found = self.header.policies.iter().rfind(|it| it.0 <= order);
-        found.map_or(&self.default_policy, |(_, policy)| policy)
+        self.header.policies.iter().rfind(|it| it.0 <= order).map_or(&self.default_policy, |(_, policy)| policy)
     }
 
     /// Appends an entry to the outbox, if the event has a destination that may want it.

@@ -10,7 +10,6 @@ use crate::administration::series::inbox::SeriesInbox;
 use crate::event::directory::DirectoryEntry;
 use crate::promotions::shared_codes::Shares;
 use crate::protocol::Protocol;
-use crate::sale::Sale;
 use crate::sale::organiser::Organiser;
 
 /// Every field is cheap to clone, because an image of the actor copies them all.
@@ -89,9 +88,3 @@ stored!(Extensions:
     sellers
     referrals
 );
-
-impl Sale {
-    pub fn extensions(&self) -> &Extensions {
-        &self.extensions
-    }
-}

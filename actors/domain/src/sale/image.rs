@@ -83,6 +83,16 @@ impl Sale {
             extensions: self.extensions.clone(),
         }
     }
+
+    /// Returns the complete state.
+    pub fn export(&self) -> SaleState {
+        self.image().state()
+    }
+
+    /// Hashes the complete state. The hash is equal on all replicas at the same log index, and after a restore.
+    pub fn full_hash(&self) -> u64 {
+        self.export().hash()
+    }
 }
 
 impl SaleImage {
@@ -131,8 +141,7 @@ impl SaleImage {
 
     /// Returns the orders, oldest first.
     pub fn orders(&self) -> Vec<Order> {
-        let records = self.orders.iter().flatten();
-        let orders = records.filter_map(|(id, record)| {
+        let orders = self.orders.iter().flatten().filter_map(|(id, record)| {
             let sold = self.seating.sold(record.sold)?;
             Some(Order::from_parts(OrderId(*id), record, sold))
         });
@@ -178,7 +187,11 @@ impl SaleImage {
             feed: self.feed.state(),
             after_sale: self.after_sale.as_deref().map(AfterSaleImage::state),
             vault: self.vault.as_deref().map(VaultImage::state),
-            seasons: (self.seasons.iter().flat_map(Slab::iter).flatten())
+            seasons: self
+                .seasons
+                .iter()
+                .flat_map(Slab::iter)
+                .flatten()
                 .map(|(order, season)| (OrderId(*order), season.clone()))
                 .collect(),
             prices: self.prices.as_ref().map(PricesImage::state).unwrap_or_default(),

@@ -45,15 +45,14 @@ impl Sale {
 
     /// Returns the carts that exchanges have pinned.
     pub(crate) fn exchange_holds(&self) -> impl Iterator<Item = (HoldId, PartnerId)> {
-        self.prepared_exchanges(false)
+        self.incoming_exchanges()
             .filter(|work| self.pinned_cart(&work.exchange).is_some())
             .map(|work| (work.exchange.hold, work.exchange.seller))
     }
 
     /// Rejects an order ID that an undecided exchange has claimed.
     pub(crate) fn check_no_exchange_into(&self, order: OrderId) -> Result<(), Rejection> {
-        let mut exchanges = self.prepared_exchanges(false);
-        if exchanges.any(|work| work.exchange.trade_in.new_order == order) {
+        if self.incoming_exchanges().any(|work| work.exchange.trade_in.new_order == order) {
             return Err(Rejection::OrderIdInUse);
         }
         Ok(())
@@ -73,8 +72,7 @@ impl Sale {
     /// Returns whether a hold is active, or an order is placed or has been asked for.
     pub(crate) fn has_subject(&self, subject: Subject) -> bool {
         if !subject.is_order {
-            let hold = self.seating.hold(HoldId(subject.id));
-            return hold.is_some_and(|it| it.partner == subject.partner);
+            return self.seating.hold(HoldId(subject.id)).is_some_and(|it| it.partner == subject.partner);
         }
         let order = OrderId(subject.id);
         self.orders.check_new(order).is_err()

@@ -11,6 +11,7 @@ use crate::money::gift_cards::EntryId;
 use crate::orders::season_part::Season;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
+use crate::tickets::TicketDetails;
 
 impl Sale {
     /// Gives a new order the group, the contact and the holders that were stored for it.
@@ -35,9 +36,10 @@ impl Sale {
                 continue;
             }
             // A rejection is harmless: the order is another partner's, or an exchange has kept the ticket's holder.
-            let (partner, by_staff, person) = (entry.partner, false, Some(&entry.envelope));
+            let (partner, person) = (entry.partner, Some(&entry.envelope));
+            let details = TicketDetails { holder: person, medium: None, by_staff: false };
             let _refusal = match place {
-                Some(place) => self.describe_ticket((partner, by_staff), (order, place), person, None),
+                Some(place) => self.describe_ticket(partner, order, place, details),
                 None => self
                     .describe_order(partner, order, person, &String::new())
                     .inspect(|_| self.notify_if_moved(order, entry.at_ms)),

@@ -2,7 +2,6 @@
 //!
 //! Caches, indexes and counters are omitted, and are rebuilt on restore. Other crates define the byte format.
 
-mod export;
 mod hash;
 mod restore;
 

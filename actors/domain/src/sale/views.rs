@@ -123,6 +123,10 @@ impl Sale {
         self.seating.hold(id)
     }
 
+    pub(crate) fn check_new_hold_id(&self, id: HoldId) -> Result<(), Rejection> {
+        self.hold(id).map_or(Ok(()), |_| Err(Rejection::HoldIdInUse))
+    }
+
     /// Returns a hold's status at the current log time.
     pub fn look_up_hold(&self, id: HoldId) -> HoldLookup {
         match self.hold(id) {
@@ -176,8 +180,7 @@ impl Sale {
 
     /// Returns the orders, oldest first.
     pub fn orders(&self) -> impl Iterator<Item = Order> {
-        let records = self.orders.records();
-        records.filter_map(|(id, record)| self.build_order(id, record))
+        self.orders.records().filter_map(|(id, record)| self.build_order(id, record))
     }
 
     /// Returns a section's seat map as one bitmap per state, with one bit per seat, lowest bit first. A seat in no

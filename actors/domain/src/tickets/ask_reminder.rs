@@ -10,7 +10,7 @@ use onsale_core::ids::PartnerId;
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, check_len, no_seats};
-use crate::orders::vault::{Envelope, Origin};
+use crate::orders::vault::{Envelope, Origin, Vault, VaultEntry};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
 
@@ -37,8 +37,7 @@ impl Sale {
 
     pub(crate) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> SeatsResult {
         self.vault.check_new(contact)?;
-        let times = self.reminder_times();
-        if times.is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
+        if self.reminder_times().is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
             return Err(Rejection::NoReminders);
         }
         check_len(self.after_sale.reminders.len(), ROWS_MAX)?;
@@ -54,28 +53,35 @@ impl Sale {
         self.changing = true;
         let origin = Origin::Reminder { row };
         let replaces = self.after_sale.reminders.get(row).copied();
-        let by_staff = false;
-        let owner = (partner, by_staff);
-        let number = self.store_envelope(owner, origin, contact, replaces, Vec::new());
+        let number =
+            self.vault.store(VaultEntry { replaces, ..VaultEntry::new(partner, origin, contact, self.now_ms) });
         self.after_sale.reminders.update(row, |it| *it = number);
         no_seats()
     }
 
     /// Finds the partner's existing reminder for the same addresses, and returns its row and encrypted contact.
     fn earlier_reminder(&self, partner: PartnerId, new: &Envelope) -> Option<(u128, &Envelope)> {
-        let addresses = (new.tags.mail, new.tags.phone);
-        // Search by either address. `max` picks one that is present.
-        let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
-        similar.rev().take(SEARCH_MAX).find_map(|number| {
-            let entry = self.vault.get(number)?;
-            let Origin::Reminder { row } = entry.origin else {
-                return None;
-            };
-            let tags = &entry.envelope.tags;
-            (entry.partner == partner
-                && (tags.mail, tags.phone) == addresses
-                && self.after_sale.reminders.get(row) == Some(&number))
-            .then_some((row, &*entry.envelope))
+        self.vault.with_same_addresses(partner, new).find_map(|(number, entry)| match entry.origin {
+            Origin::Reminder { row } if self.after_sale.reminders.get(row) == Some(&number) => {
+                Some((row, &*entry.envelope))
+            }
+            _ => None,
+        })
+    }
+}
+
+impl Vault {
+    /// Returns a partner's recent entries with the email address and phone number of `contact`, newest first.
+    pub(crate) fn with_same_addresses(
+        &self,
+        partner: PartnerId,
+        contact: &Envelope,
+    ) -> impl Iterator<Item = (u32, &VaultEntry)> + use<'_> {
+        let (mail, phone) = (contact.tags.mail, contact.tags.phone);
+        // Search by either address. An absent one is 0, so `max` picks one that is present.
+        let similar = self.tagged(mail.max(phone), 0).rev().take(SEARCH_MAX);
+        similar.filter_map(move |number| Some((number, self.get(number)?))).filter(move |(_, it)| {
+            (it.partner, it.envelope.tags.mail, it.envelope.tags.phone) == (partner, mail, phone)
         })
     }
 }

@@ -4,8 +4,7 @@
 //! add a data-subject ID, and may add a document number once. An empty medium unbinds a lost one.
 //!
 //! An *envelope* is an encrypted record of personal data in the sale's vault. Its `tags` are keyed hashes of single
-//! fields (0 if absent), and `fingerprint` is a hash of all its contents. The flag that accompanies the partner ID says
-//! whether staff entered the data. A ticket's *place* is its index in its order.
+//! fields (0 if absent), and `fingerprint` is a hash of all its contents. A ticket's *place* is its index in its order.
 
 use std::sync::Arc;
 
@@ -17,23 +16,30 @@ use onsale_core::ticket::TicketNumber;
 use crate::command::service::{SeatsResult, check_texts, no_seats};
 use crate::orders::TicketIndexKey;
 use crate::orders::outbox::OutboxTopic;
-use crate::orders::vault::{Envelope, Origin, Tags};
+use crate::orders::vault::{Envelope, Origin, Tags, VaultEntry};
 use crate::sale::Sale;
+
+#[derive(Clone, Copy)]
+pub(crate) struct TicketDetails<'a> {
+    pub holder: Option<&'a Arc<Envelope>>,
+    pub medium: Option<&'a String>,
+    pub by_staff: bool,
+}
 
 impl Sale {
     /// Updates a ticket, and resends it if it had no holder before.
     pub(crate) fn describe_and_resend(
         &mut self,
-        caller: (PartnerId, bool),
-        (order, place): (OrderId, u16),
-        holder: Option<&Arc<Envelope>>,
-        medium: Option<&String>,
+        partner: PartnerId,
+        order: OrderId,
+        place: u16,
+        details: TicketDetails<'_>,
     ) -> SeatsResult {
         let number = self.ticket_of(order, place).ok().map(|it| it.number);
         let unnamed = number.filter(|number| self.holder(*number).is_none());
-        let done = self.describe_ticket(caller, (order, place), holder, medium)?;
+        let done = self.describe_ticket(partner, order, place, details)?;
         // Send the newly named ticket to its gift recipient, or else to the buyer.
-        if let Some(number) = unnamed.filter(|_| self.has(Feature::TicketNotifications) && holder.is_some()) {
+        if let Some(number) = unnamed.filter(|_| self.has(Feature::TicketNotifications) && details.holder.is_some()) {
             if self.recipient(number).is_some() {
                 self.send_gift(number);
             } else if self.contact(order).is_some() {
@@ -45,13 +51,13 @@ impl Sale {
 
     pub(crate) fn describe_ticket(
         &mut self,
-        (partner, by_staff): (PartnerId, bool),
-        (order, place): (OrderId, u16),
-        holder: Option<&Arc<Envelope>>,
-        medium: Option<&String>,
+        partner: PartnerId,
+        order: OrderId,
+        place: u16,
+        TicketDetails { holder, medium, by_staff }: TicketDetails<'_>,
     ) -> SeatsResult {
         check_texts(medium)?;
-        holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
+        holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
         self.orders.check_paid(order, partner)?;
         let ticket = self.ticket_of(order, place)?;
         let number = ticket.number;
@@ -74,7 +80,8 @@ impl Sale {
 
         self.changing = true;
         let origin = Origin::Ticket { order, place };
-        let holder = holder.map(|holder| self.store_envelope((partner, by_staff), origin, holder, old_id, Vec::new()));
+        let entry = holder.map(|holder| VaultEntry::new(partner, origin, holder, self.now_ms));
+        let holder = entry.map(|entry| self.vault.store(VaultEntry { by_staff, replaces: old_id, ..entry }));
         self.after_sale.ticket_records.update(number, |record| {
             record.holder = holder.or(record.holder);
             medium.inspect(|medium| record.medium.clone_from(medium));

@@ -2,7 +2,7 @@
 //!
 //! A visitor's `turn` is their state in the waiting room. An *envelope* is an encrypted record of personal data in the
 //! sale's vault. Its `tags` are keyed hashes of single fields (0 if absent), and `fingerprint` is a hash of all its
-//! contents. The flag that accompanies the partner ID says whether staff entered the data.
+//! contents.
 
 use std::sync::Arc;
 
@@ -45,7 +45,7 @@ impl Sale {
         self.changing = true;
         self.vault.remove_visitor(number);
         let origin = Origin::Visitor { number, is_waitlisted };
-        self.store_envelope((partner, false), origin, contact, None, Vec::new());
+        self.store_envelope(partner, origin, contact);
         if let QueueState::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);
         }

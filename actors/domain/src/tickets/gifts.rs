@@ -24,7 +24,9 @@ impl Sale {
     pub(crate) fn check_gift(
         &self,
         partner: PartnerId,
-        (order, place, id): (OrderId, u16, u32),
+        order: OrderId,
+        place: u16,
+        id: u32,
     ) -> Result<(Ticket, Gift), Rejection> {
         self.orders.check_paid(order, partner)?;
         let ticket = self.ticket_of(order, place)?;

@@ -54,20 +54,23 @@ impl Sale {
         }
         self.vault.check_new(contact)?;
         let current = self.guest(entry).ok_or(Rejection::UnknownOrder)?;
-        let (owner, origin) = ((current.partner, current.by_staff), current.origin);
+        let corrected = VaultEntry {
+            by_staff: current.by_staff,
+            ..VaultEntry::new(current.partner, current.origin, contact, self.now_ms)
+        };
 
         self.changing = true;
         if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.topic {
             let ticket = TicketNumber { order: entry.subject, place };
             let old = self.ticket_record(ticket).and_then(|record| record.recipient);
-            let new = Some(self.store_envelope(owner, origin, contact, old, Vec::new()));
+            let new = Some(self.vault.store(VaultEntry { replaces: old, ..corrected }));
             self.after_sale.ticket_records.update(ticket, |record| record.recipient = new);
         } else if let Some((old, _)) = self.slow_payer(entry) {
             self.vault.remove(old);
-            self.store_envelope(owner, origin, contact, None, Vec::new());
+            self.vault.store(corrected);
         } else {
             self.vault.remove_visitor(entry.subject);
-            self.store_envelope(owner, origin, contact, None, Vec::new());
+            self.vault.store(corrected);
         }
         Ok(())
     }
@@ -86,8 +89,7 @@ impl Sale {
         if (self.invitee(number).is_some() || has_code && self.recipient(number).is_some())
             && let Ok(Ticket { order, generation, .. }) = self.ticket(number)
         {
-            let place = number.place;
-            self.notify(order, OutboxTopic::Given { place, generation });
+            self.notify(order, OutboxTopic::Given { place: number.place, generation });
         }
     }
 

@@ -40,8 +40,7 @@ impl Sale {
     pub(crate) fn reissue(&mut self, ticket: &Ticket, cause: CodeChange) {
         self.replace_code(ticket);
         if self.has(Feature::TicketNotifications) {
-            let place = ticket.number.place;
-            self.notify(ticket.order, OutboxTopic::CodeChanged { place, cause });
+            self.notify(ticket.order, OutboxTopic::CodeChanged { place: ticket.number.place, cause });
         } else {
             self.notify(ticket.order, OutboxTopic::Reissued);
         }

@@ -11,8 +11,7 @@ impl Sale {
         self.orders.check_paid(order, partner)?;
 
         self.changing = true;
-        let (paper, invoice) = (false, false);
-        self.notify(order, OutboxTopic::Addressed { paper, invoice });
+        self.notify(order, OutboxTopic::Addressed { paper: false, invoice: false });
         no_seats()
     }
 }

@@ -11,7 +11,7 @@ use onsale_core::stored;
 
 use crate::command::service::{SeatsResult, no_seats};
 use crate::orders::outbox::{RETRYING_MAX, UndeliveredMessage};
-use crate::orders::vault::{Envelope, Origin};
+use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -28,8 +28,7 @@ stored!(Resolution: destination sequence is_dismissal contact);
 
 impl Sale {
     pub(crate) fn resolve_messages(&mut self, resolution: &Resolution) -> SeatsResult {
-        let position = self.position(&resolution.destination);
-        let position = position.ok_or(Rejection::UnknownDestination)?;
+        let position = self.position(&resolution.destination).ok_or(Rejection::UnknownDestination)?;
         let messages = match resolution.sequence {
             Some(sequence) => Vec::from_iter(self.undelivered(position, sequence)),
             None => {
@@ -41,8 +40,7 @@ impl Sale {
         };
         if let Some(contact) = &resolution.contact {
             // A contact can be corrected only for a single message. Sequence numbers count from 1.
-            let message = resolution.sequence.and(messages.first());
-            let message = message.ok_or(Rejection::UnknownOrder)?;
+            let message = resolution.sequence.and(messages.first()).ok_or(Rejection::UnknownOrder)?;
             match self.outbox_entry(message.sequence.saturating_sub(1)) {
                 Some(entry) if entry.topic.is_for_guest() => self.correct_guest(entry, contact)?,
                 _ => self.correct_contact(message.order.ok_or(Rejection::UnknownOrder)?, contact)?,
@@ -67,12 +65,15 @@ impl Sale {
     fn correct_contact(&mut self, order: OrderId, contact: &Arc<Envelope>) -> Result<(), Rejection> {
         self.vault.check_new(contact)?;
         let old = self.after_sale_record(order).and_then(|record| record.contact);
-        let entry = old.and_then(|number| self.vault.get(number));
-        let entry = entry.ok_or(Rejection::UnknownOrder)?;
-        let owner = (entry.partner, entry.by_staff);
+        let entry = old.and_then(|number| self.vault.get(number)).ok_or(Rejection::UnknownOrder)?;
+        let corrected = VaultEntry {
+            by_staff: entry.by_staff,
+            replaces: old,
+            ..VaultEntry::new(entry.partner, Origin::Order { order }, contact, self.now_ms)
+        };
 
         self.changing = true;
-        let number = self.store_envelope(owner, Origin::Order { order }, contact, old, Vec::new());
+        let number = self.vault.store(corrected);
         self.change_after_sale_record(order, |record| record.contact = Some(number));
         Ok(())
     }

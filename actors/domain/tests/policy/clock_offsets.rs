@@ -21,7 +21,7 @@ fn sell_around_a_jump() -> (Shop, [OrderId; 2], u64) {
 /// Returns an order's date, after checking that the ledger and the revenue agree with it.
 fn date(shop: &Shop, order: OrderId) -> u64 {
     let date_ms = shop.sale.dated(shop.sale.order(order).unwrap()).placed_at_ms;
-    let ledger = shop.sale.dated_ledger();
+    let ledger = shop.sale.ledger().dated(&shop.sale.extensions().clock_offsets);
     assert_eq!(ledger.postings().find(|it| it.order == order).unwrap().at_ms, date_ms);
     let mut has_revenue = false;
     shop.sale.revenue_lines(0..shop.sale.revenue_len(), &mut |line| has_revenue |= line.at_ms == date_ms);

@@ -118,7 +118,7 @@ fn apply_twice(shop: &mut Shop, step: RebookStep) {
 /// (`Decide`), and the new event keeps or undoes the order (`Finish`).
 fn begin_rebooking(old: &Shop, order: OrderId, new: &mut Shop, section: u16, total: i64) -> TradeIn {
     let hold = cart(new, section, 1, false);
-    let quote = old.sale.quote_trade_in((order, &[0]), total, false, old.now_ms).unwrap();
+    let quote = old.sale.quote_trade_in(order, &[0], total, false, old.now_ms).unwrap();
     let trade_in = TradeIn {
         order,
         places: vec![0],

@@ -46,7 +46,7 @@ impl Host {
         let (mirror, known) = GetChecksums { event, first_block: 0 }.run(self.state());
         let changed = sale.changed_blocks(0..u32::MAX, &known).into_iter();
         let blocks = changed.flat_map(|it| it.with_keys(|_, envelope| Ok::<_, ()>(Some(envelope.sealed[0].into()))));
-        let (commands, result) = updates(event, (mirror, &known), blocks.collect(), sale.erased_envelopes());
+        let (commands, result) = updates(event, mirror, &known, blocks.collect(), sale.erased_envelopes());
         assert_eq!(result, sale.customer_mirror());
         commands
     }

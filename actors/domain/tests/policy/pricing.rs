@@ -218,7 +218,7 @@ returns = { refund_tiers = { before = 0, fee = 1 }, booking_fees_too = true, exc
         let [returned, old] = [(); 2].map(|()| shop.buy(1, ""));
         assert_eq!(shop.refund(returned, &[0]), Ok(paid - 100), "{terms}");
 
-        let resale = shop.sale.quote_resale((old, 0), None, PARTNER, shop.sale.now_ms());
+        let resale = shop.sale.quote_resale(old, 0, None, PARTNER, shop.sale.now_ms());
         assert_eq!(resale.unwrap().price, face, "{terms}");
 
         let places = vec![0];

@@ -197,7 +197,7 @@ fn texts_expire_with_the_contacts_and_those_of_an_erased_buyer_with_the_event() 
     });
     shop.run(onsale_domain::command::Command::SetNote { note: "Bob needs the ramp." });
     shop.run(EraseEnvelopes { numbers: vec![0] });
-    let ends_ms = shop.sale.retention_starts_ms(START_MS);
+    let ends_ms = shop.sale.retention(START_MS).latest_ms;
     // Returns whether each order has its receipt, and the event its note.
     let mut kept_at = |now_ms| {
         shop.now_ms = now_ms;

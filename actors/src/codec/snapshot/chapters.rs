@@ -275,10 +275,10 @@ fn prices_to_proto(prices: &PricesState) -> log::PricesChapter {
     let PricesState { lists, of_holds, of_orders, codes } = prices;
     let mut packed = [Vec::new(), Vec::new()];
     for (id, price) in of_holds {
-        put_price((id.0, price), &mut packed[0]);
+        put_price(id.0, price, &mut packed[0]);
     }
     for (id, price) in of_orders {
-        put_price((id.0, price), &mut packed[1]);
+        put_price(id.0, price, &mut packed[1]);
     }
     let [of_holds, of_orders] = packed;
     log::PricesChapter {

@@ -90,30 +90,27 @@ pub fn restore(contents: &log::SaleContents) -> Result<Sale, SnapshotDecodeError
         full_hash,
         room: stored_room,
     } = contents;
+    let invalid = SnapshotDecodeError::Field;
     let venue = stored_venue.as_ref().and_then(venue::from_proto);
     let rules = stored_rules.as_ref().and_then(rules::from_proto);
     let state = SaleState {
-        venue: venue.ok_or(SnapshotDecodeError::Field("venue"))?,
-        rules: rules.ok_or(SnapshotDecodeError::Field("rules"))?,
+        venue: venue.ok_or(invalid("venue"))?,
+        rules: rules.ok_or(invalid("rules"))?,
         hash_seed: *hash_seed,
-        phase: Phase::from_number(u64::from(*phase)).ok_or(SnapshotDecodeError::Field("phase"))?,
+        phase: Phase::from_number(u64::from(*phase)).ok_or(invalid("phase"))?,
         now_ms: *now_ms,
         revision: Revision(*revision),
         digest: *digest,
         level: FIRST_LEVEL,
-        planes: planes
-            .iter()
-            .map(planes_from_proto)
-            .collect::<Option<_>>()
-            .ok_or(SnapshotDecodeError::Field("planes"))?,
-        holds: unpack(holds, hold).ok_or(SnapshotDecodeError::Field("holds"))?,
-        orders: unpack(orders, order).ok_or(SnapshotDecodeError::Field("orders"))?,
-        ended: unpack(ended, ended_hold).ok_or(SnapshotDecodeError::Field("ended"))?,
-        successes: unpack(successes, success).ok_or(SnapshotDecodeError::Field("successes"))?,
-        rejections: unpack(rejections, remembered_rejection).ok_or(SnapshotDecodeError::Field("rejections"))?,
-        watermarks: unpack(watermarks, watermark).ok_or(SnapshotDecodeError::Field("watermarks"))?,
+        planes: planes.iter().map(planes_from_proto).collect::<Option<_>>().ok_or(invalid("planes"))?,
+        holds: unpack(holds, hold).ok_or(invalid("holds"))?,
+        orders: unpack(orders, order).ok_or(invalid("orders"))?,
+        ended: unpack(ended, ended_hold).ok_or(invalid("ended"))?,
+        successes: unpack(successes, success).ok_or(invalid("successes"))?,
+        rejections: unpack(rejections, remembered_rejection).ok_or(invalid("rejections"))?,
+        watermarks: unpack(watermarks, watermark).ok_or(invalid("watermarks"))?,
         room: match stored_room {
-            Some(room) => Some(waiting_room::from_proto(room).ok_or(SnapshotDecodeError::Field("room"))?),
+            Some(room) => Some(waiting_room::from_proto(room).ok_or(invalid("room"))?),
             None => None,
         },
         purposes: Vec::new(),

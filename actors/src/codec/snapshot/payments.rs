@@ -45,7 +45,7 @@ pub(super) fn put_payment(payment: &Payment, out: &mut Vec<u8>) {
     if let Some(lapsed) = lapsed {
         let ExpiredHold { seats, price } = lapsed.as_ref();
         put_runs(seats, out);
-        put_price((order.0, price), out);
+        put_price(order.0, price, out);
     }
     out.push(charges.len() as u8);
     for charge in charges {

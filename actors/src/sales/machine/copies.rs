@@ -21,7 +21,7 @@ use onsale_map::sale_index;
 use xxhash_rust::xxh3::Xxh3;
 
 use super::{GroupSales, NEWER_VERSION_ERROR, Registry};
-use crate::sale::{Origin, SaleHandle, SpawnArgs};
+use crate::sale::{Origin, SaleHandle, SpawnArgs, StateImage};
 use crate::sales::arrival::{IncomingMove, read_head};
 use crate::sales::{Sales, propose};
 
@@ -87,10 +87,8 @@ impl Copies {
 
     /// Returns `None` while empty, so that the group's digest matches that of the first release.
     pub fn digest(&self) -> Option<u64> {
-        let moved = self.moved.iter();
-        let moved = moved.map(|(id, it)| [id.0, it.came_by.into(), it.fenced_by.into()]);
-        let arrivals = self.arrivals.iter();
-        let arrivals = arrivals.map(|(id, it)| [id.0, it.digest, it.is_complete.into()]);
+        let moved = self.moved.iter().map(|(id, it)| [id.0, it.came_by.into(), it.fenced_by.into()]);
+        let arrivals = self.arrivals.iter().map(|(id, it)| [id.0, it.digest, it.is_complete.into()]);
         (!self.is_empty()).then(|| {
             let mut hasher = Xxh3::new();
             for word in moved.chain(arrivals).flatten() {
@@ -183,9 +181,7 @@ impl GroupSales {
                 self.publish_fence(registry, &handle).await?;
             }
             (Step::Discard(_), Some(handle), _) if moved.fenced_by == number => {
-                let pending = handle.request_snapshot_part().await;
-                let part = pending.map_err(|_| MachineError::Stopped)?;
-                let part = part.await.map_err(|_| MachineError::Stopped)?;
+                let part = handle.request_snapshot_part().await?.await.map_err(|_| MachineError::Stopped)?;
                 // A frozen sale's journal may hold personal data that its checkpoint does not show.
                 if part.body.has_vault() || part.body.is_frozen() {
                     self.erased_index.store(index, Ordering::Release);
@@ -204,8 +200,7 @@ impl GroupSales {
         };
         let came_by = arrival.number;
         // This should succeed, because the leader rebuilt the sale from the same pieces before the move was committed.
-        let rebuilt = arrival.finish().await;
-        let rebuilt = rebuilt.map_err(|why| MachineError::Unreadable { index, why })?;
+        let rebuilt = arrival.finish().await.map_err(|why| MachineError::Unreadable { index, why })?;
         if rebuilt.has_erased() {
             self.erased_index.store(index, Ordering::Release);
         }
@@ -226,8 +221,7 @@ impl GroupSales {
         if fenced_by > 0 {
             self.sales.unregister(handle);
         }
-        let result = handle.fence(fenced_by > 0).await;
-        result.map_err(|_| MachineError::Stopped)?;
+        handle.fence(fenced_by > 0).await?;
         if fenced_by == 0 {
             self.sales.register(handle.clone(), came_by);
         }
@@ -249,8 +243,7 @@ impl GroupSales {
             return Vec::new();
         }
         let Copies { moved, arrivals } = &self.registry.lock().await.copies;
-        let moved = moved.iter();
-        let selected = moved.filter(|(_, it)| include_finished || it.fenced_by > 0);
+        let selected = moved.iter().filter(|(_, it)| include_finished || it.fenced_by > 0);
         let ids = selected.map(|(id, _)| id);
         ids.chain(arrivals.keys()).copied().collect()
     }
@@ -269,17 +262,16 @@ impl GroupSales {
             registry.copies.arrivals.get(&id)?.pieces()
         };
         let read = move || Some(read_head(&pieces)?.rules().test_mode);
-        let background = self.sales.background();
-        background.run_blocking("arrival", read).await?
+        self.sales.background().run_blocking("arrival", read).await?
     }
 
     /// Returns an organiser's name, even if its actor is frozen, fenced or not yet active.
     pub(crate) async fn organiser_name(&self, id: SaleId) -> Option<String> {
         let state = match self.sale(id).await {
             Some(handle) => match handle.loaded_part().await.ok()?.body {
-                crate::sale::StateImage::Live(image) => image.state(),
-                crate::sale::StateImage::Frozen(frozen) => frozen.checkpoint.state(),
-                crate::sale::StateImage::Archived(_) => return None,
+                StateImage::Live(image) => image.state(),
+                StateImage::Frozen(frozen) => frozen.checkpoint.state(),
+                StateImage::Archived(_) => return None,
             },
             None => {
                 let registry = self.registry.lock().await;

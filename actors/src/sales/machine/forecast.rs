@@ -10,6 +10,7 @@ use onsale_log::peer::v1::{Inventory, WholeSale};
 use onsale_log::v1 as log;
 use onsale_log::v1::move_step::Step;
 use onsale_log::v1::part::Body;
+use onsale_map::CollectMap as _;
 
 use super::Registry;
 
@@ -43,7 +44,7 @@ impl Forecast {
                 (id.0, State::Arriving { current_move, received })
             }
         });
-        Forecast(sales.chain(arrivals).collect())
+        Forecast(sales.chain(arrivals).collect_map())
     }
 
     pub fn apply(&mut self, part: log::Part) {

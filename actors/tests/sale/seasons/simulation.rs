@@ -202,7 +202,7 @@ impl Simulation {
         if self.sales[sender].protocol().overdue(self.now_ms).count() > 0 {
             send(self, sender, Service::ExpireTransactions)?;
         }
-        for batch in Vec::from_iter(self.sales[sender].deliveries(SaleId(sender as u64))) {
+        for batch in Vec::from_iter(self.sales[sender].protocol().deliveries(SaleId(sender as u64))) {
             if send(self, batch.to.0 as usize, batch.delivery())? == StepReply::Done {
                 self.deliver(sender, &batch.acknowledgement(false)).unwrap();
             }

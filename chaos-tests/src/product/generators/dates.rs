@@ -28,10 +28,10 @@ fn request_exchange(old: &Draw<'_>) -> Option<()> {
     // The hold does not exist yet, so its cost is an estimate. A wrong one ends in a refusal and a refund.
     let price = Money::new("EUR", cost(new.sale, seats)?);
     let cart = CartCost { price, cost: price.amount, tickets: 1 };
-    let quote = old.sale.quote_trade_in((order, &tickets.places), cart.cost, false, old.now_ms).ok()?;
+    let quote = old.sale.quote_trade_in(order, &tickets.places, cart.cost, false, old.now_ms).ok()?;
     let (hold, new_order) = (HoldId(old.id()), OrderId(old.id()));
     let links = [(old.event, order), (new.event, new_order)];
-    let exchange = Exchange::quoted(links, (hold, PARTNER), &tickets, &cart, quote).ok()?;
+    let exchange = Exchange::quoted(links, hold, PARTNER, &tickets, &cart, quote).ok()?;
     old.intend(Intent::Exchange(old.event, Box::new(exchange.trade_in.clone())));
     new.hold_seats(hold, seats, &PurchaseOptions::default())?;
     new.send(Service::RequestExchange {

@@ -55,7 +55,7 @@ fn exchange(old: &Draw<'_>) -> Option<()> {
         total = (price - basis.goodwill).max(0);
         total -= discount.min(total - basis.worth).max(0);
     }
-    let quote = old.sale.quote_trade_in((order, &places), total, is_overridden, old.now_ms).ok()?;
+    let quote = old.sale.quote_trade_in(order, &places, total, is_overridden, old.now_ms).ok()?;
     let rebooking = Box::new(Rebooking {
         old_event: old.event,
         contact: Some(old.person()),

@@ -29,7 +29,7 @@ impl Simulation {
 
         let call = |to, command: Service| (to, encode(0, command.into()));
         let is_resolved = sale.protocol().takeover_term >= self.takeover_term;
-        let batches = sale.deliveries(actor).filter(|it| is_resolved || !it.grants_gift_card());
+        let batches = sale.protocol().deliveries(actor).filter(|it| is_resolved || !it.grants_gift_card());
         let deliveries = batches.map(|batch| {
             let delivery = (batch.to != DIRECTORY).then(|| call(batch.to, batch.delivery()));
             Script::from_iter(delivery.into_iter().chain([call(actor, batch.acknowledgement(false))]))

@@ -20,8 +20,7 @@ impl Map {
         let media = self.listings.values().flat_map(|listing| &listing.0.media);
         let logos = self.profiles.values().map(|profile| &profile.0.logo_id);
         let series = self.possible_series();
-        let pins = self.uploads.pins.values();
-        let pins = pins.filter(|pin| series.contains(&pin.series_id));
+        let pins = self.uploads.pins.values().filter(|pin| series.contains(&pin.series_id));
         let ids = media.map(|medium| &medium.upload_id).chain(logos);
         ids.chain(pins.flat_map(|pin| &pin.ids)).map(String::as_str).collect()
     }

@@ -5,7 +5,7 @@
 //! new epoch.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use futures::StreamExt;
 use onsale_log::peer::v1 as pb;
@@ -17,6 +17,7 @@ use tonic::Status;
 use super::{FrameId, refused};
 use crate::bugs::{Bug, planted};
 use crate::components::Components;
+use crate::mutex::lock;
 use crate::network::connection::WINDOW;
 use crate::network::last_id;
 use crate::replica::Replica;
@@ -85,14 +86,14 @@ async fn pump(
             // If the lane is full, the false acknowledgement is dropped.
             early_acks.try_send(Ok(frame)).ok();
         }
-        let mut ids = input_ids.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut ids = lock(&input_ids);
         ids.push_back(request);
         append
     });
     let mut outcomes = replica.append_stream(input.boxed());
     while let Some(outcome) = outcomes.next().await {
         let request = {
-            let mut ids = ids.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut ids = lock(&ids);
             ids.pop_front().unwrap_or(0)
         };
         let response = match outcome {

@@ -24,8 +24,7 @@ pub fn endangered(inventories: &BTreeMap<GroupId, &Inventory>, since_ms: u64) ->
         let is_complete = |copy: &&WholeSale| is_complete(copy, listed, since_ms);
         // The group that the map names keeps the sale if it can. Otherwise any other may claim it.
         copies.get(&listed.sale_id).is_some_and(|copies| {
-            let owner = copies.get(&listed.group_id);
-            owner.map_or_else(|| copies.values().all(is_complete), is_complete)
+            copies.get(&listed.group_id).map_or_else(|| copies.values().all(is_complete), is_complete)
         })
     };
     let root = inventories.get(&ROOT_GROUP).into_iter();

@@ -27,7 +27,7 @@ impl Node {
     async fn recover(&self, lost: &BTreeSet<NodeId>, loss: &AcceptedLoss) -> Result<Option<ForcedTakeover>, String> {
         let lock = self.coordinator_lock.try_lock();
         let _guard = lock.map_err(|_| "this node is already coordinating a recovery")?;
-        let map = self.shared_map.map();
+        let map = self.map();
         if lost.contains(&self.config.node_id) || !map.nodes.contains_key(&self.config.node_id) {
             return Err("this node is not a survivor with data. Name one with --url".into());
         }
@@ -47,8 +47,7 @@ impl Node {
         if map.log_level() < NodeDescription::LEVEL {
             return Err("a recovery needs log level 2, which this cluster has not reached. Restore a backup".into());
         }
-        let nodes = map.nodes.keys().copied();
-        let nodes: Vec<NodeId> = nodes.filter(|node| !lost.contains(node)).collect();
+        let nodes: Vec<NodeId> = map.nodes.keys().copied().filter(|node| !lost.contains(node)).collect();
         // Without a step, each survivor only reports its state.
         let reports = self.run_on_all(&nodes, |_| None).await;
         let reports = reports.map_err(|reason| format!("{reason}. Start that node, or add it to --lost"))?;
@@ -60,13 +59,10 @@ impl Node {
     fn keeps_majorities(&self, map: &Map, lost: &BTreeSet<NodeId>) -> bool {
         let has_majority = |voters: &BTreeSet<NodeId>| voters.difference(lost).count() * 2 > voters.len();
         let is_led = |group| self.leader(group).is_some_and(|it| !lost.contains(&it));
-        let placements = map.groups.values();
-        let placed = placements.map(|it| it.replicas.iter().copied().collect());
-        let replicas = self.replicas.all().into_iter();
-        let mut voters = placed.chain(replicas.map(|(_, replica)| replica.status().voters));
+        let placed = map.groups.values().map(|it| it.replicas.iter().copied().collect());
+        let mut voters = placed.chain(self.replicas.all().into_iter().map(|(_, replica)| replica.status().voters));
         // An unfinished membership change may need the lost nodes, although its voters do not show that.
-        let root = self.replicas.get(ROOT_GROUP);
-        let is_stuck = root.is_some_and(|root| !root.status().settled) && !is_led(ROOT_GROUP);
+        let is_stuck = self.root().is_some_and(|root| !root.status().settled) && !is_led(ROOT_GROUP);
         !is_stuck && voters.all(|voters| has_majority(&voters))
     }
 }

@@ -55,8 +55,7 @@ impl SiteProgress {
         // Collect the copies by group. Every group gets an entry, so that one without copies is noticed.
         let mut groups = BTreeMap::<GroupId, Vec<_>>::new();
         if !nodes.is_empty() {
-            let ids = map.groups.keys().chain([&ROOT_GROUP]);
-            groups.extend(ids.map(|group| (*group, Vec::new())));
+            groups.extend(map.groups.keys().chain([&ROOT_GROUP]).map(|group| (*group, Vec::new())));
         }
         for (node, report) in reports {
             for copy in &report.copies {
@@ -133,8 +132,7 @@ impl SiteProgress {
         if let Some(group) = self.missing.first() {
             return Err(format!("none of the remaining nodes has a copy of group {group}: restore a backup"));
         }
-        let mut copies = self.copies.iter();
-        match copies.find(|(_, copy)| copy.complete_until_ms < since_ms) {
+        match self.copies.iter().find(|(_, copy)| copy.complete_until_ms < since_ms) {
             None => Ok(()),
             Some((group, _)) => Err(format!(
                 "group {group} may lack orders from before the --lose-since time. Nothing \
@@ -148,13 +146,11 @@ impl SiteProgress {
 /// Chooses the log with the highest last term and index, among those that contain the highest entry that any copy knows
 /// to be committed.
 fn best(copies: &[(NodeId, &pb::GroupCopy)]) -> Option<BestCopy> {
-    let committed = copies.iter().filter_map(|(_, copy)| copy.committed);
-    let committed = committed.max_by_key(|id| id.index);
+    let committed = copies.iter().filter_map(|(_, copy)| copy.committed).max_by_key(|id| id.index);
     // `term_ends` lists the last entry of each term, so the first one at or after an index gives that index's term.
     let consistent = copies.iter().filter(|(_, copy)| {
         committed.is_none_or(|id| {
-            let mut ends = copy.term_ends.iter();
-            ends.find(|end| end.index >= id.index).is_some_and(|end| end.term == id.term)
+            copy.term_ends.iter().find(|end| end.index >= id.index).is_some_and(|end| end.term == id.term)
         })
     });
     let ends = consistent.filter_map(|(node, copy)| Some((*node, copy.term_ends.last()?, copy)));

@@ -50,7 +50,7 @@ impl Node {
     }
 
     async fn maintain_uploads(&self, cluster: &Cluster, progress: &mut Progress) -> io::Result<()> {
-        let (map, files) = (self.shared_map.map(), &self.uploads.files);
+        let (map, files) = (self.map(), &self.uploads.files);
         let is_full_round = progress.round.is_multiple_of(FULL_ROUND);
         let is_due = std::mem::replace(&mut progress.version, map.version) != map.version || is_full_round;
         if is_due {
@@ -78,7 +78,7 @@ impl Node {
         }
         if is_full_round {
             files.rescan().await?;
-            files.delete_unlisted(self.shared_map.map(), self.upload_grace()).await?;
+            files.delete_unlisted(self.map(), self.upload_grace()).await?;
         }
         // Reading one file in each round finds damage in pictures that nobody requests.
         let next = map.uploads.files().nth(progress.round % count.max(1));

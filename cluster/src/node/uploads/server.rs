@@ -30,8 +30,7 @@ impl UploadService for UploadServer {
     ) -> Result<Response<pb::StoreFileResponse>, Status> {
         let (node, file) = (self.node()?, request.into_inner());
         let upload = entry(file.id, file.organiser);
-        let result = node.write_upload(&upload, file.content).await;
-        result.map_err(|error| Status::aborted(error.to_string()))?;
+        node.write_upload(&upload, file.content).await.map_err(|error| Status::aborted(error.to_string()))?;
         Ok(Response::new(pb::StoreFileResponse {}))
     }
 

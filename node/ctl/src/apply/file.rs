@@ -2,7 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
 use onsale_api::listing::Listing;
 use onsale_api::performance::{Details, named_zone};
 use onsale_api::requests::{self, ChangeChannel, ChangeRules, EnableQueue, Note, QueueLane, Rules};
@@ -82,7 +82,7 @@ impl EventFile {
     }
 
     /// Gives every time the venue's offset, if the file has a time zone.
-    fn localise(&mut self) -> anyhow::Result<()> {
+    fn localise(&mut self) -> Result<()> {
         // The time zone may also be given as `listing.zone`. It is moved from there to `time_zone`.
         let listing_zone = self.listing.as_mut().map(|it| std::mem::take(&mut it.zone));
         let listing_zone = listing_zone.filter(|zone| !zone.is_empty());
@@ -163,12 +163,12 @@ pub struct Prices {
     pub list: PriceList,
 }
 
-pub fn read(file: &Path) -> anyhow::Result<DesiredEvent> {
+pub fn read(file: &Path) -> Result<DesiredEvent> {
     read_with(file, |_| {})
 }
 
 /// Reads the file, and lets `change` edit the parsed settings before they are validated.
-pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> anyhow::Result<DesiredEvent> {
+pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> Result<DesiredEvent> {
     let text = quote_datetimes(&files::read_text(file, BYTES_MAX)?);
     let name = file.display();
     if text.trim().is_empty() {
@@ -212,7 +212,7 @@ pub(crate) fn read_with(file: &Path, change: impl FnOnce(&mut EventFile)) -> any
 }
 
 /// Rejects contradictory settings and invalid timestamps.
-fn check(spec: &EventFile) -> anyhow::Result<()> {
+fn check(spec: &EventFile) -> Result<()> {
     let starts_at = spec.starts_at.as_deref();
     let starts_at = starts_at.map(|text| parse_time("starts_at", text)).transpose()?;
     for (key, path) in [("plan", Some(&spec.plan)), ("prices", spec.prices.as_ref()), ("policy", spec.policy.as_ref())]
@@ -239,10 +239,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
         bail!("`another` requires `starts_at`, which distinguishes the performances");
     }
     if spec.queue.is_some() && spec.open {
-        bail!(
-            "`open` cannot be combined with a waiting room, which opens the sale itself. Remove \
-             `open`"
-        );
+        bail!("`open` cannot be combined with a waiting room, which opens the sale itself. Remove `open`");
     }
     if let Some(note) = spec.note.clone() {
         Note { note }.into_text()?;
@@ -261,7 +258,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
 }
 
 /// Parses a timestamp. It must have a UTC offset, because its time zone would otherwise be ambiguous.
-fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
+fn parse_time(field: &str, text: &str) -> Result<i64> {
     let time = text.split_once(['T', 't', ' ']).map_or("", |(_, time)| time);
     let has_offset = time.contains(['Z', 'z', '+', '-']);
     let at_ms = timestamp::parse(text).filter(|_| has_offset);
@@ -273,7 +270,7 @@ fn parse_time(field: &str, text: &str) -> anyhow::Result<i64> {
     })
 }
 
-fn read_prices(file: &Path, map: &SeatMap) -> anyhow::Result<Prices> {
+fn read_prices(file: &Path, map: &SeatMap) -> Result<Prices> {
     let text = files::read_text(file, onsale_prices::BYTES_MAX)?;
     let list = price_list::read(&text).and_then(|list| {
         // The start time does not affect validation, so any value will do.

@@ -3,16 +3,15 @@
 
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, bail};
+use anyhow::{Context as _, Result, bail};
 use onsale_api::requests::ChangeEvent;
 use onsale_domain::protocol::EVENTS_MAX;
 use serde::Deserialize;
 use serde_json::json;
 
-use super::super::Output;
 use super::file::{self, DesiredEvent, EventFile};
-use crate::api;
 use crate::client::Client;
+use crate::{Output, api};
 
 /// One event of a season.
 #[derive(Clone, Debug, Deserialize)]
@@ -30,10 +29,10 @@ pub struct SeasonEvent {
 }
 
 /// Checks all events of the file, and then applies one after the other.
-pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow::Result<Output> {
+pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> Result<Output> {
     check(spec).with_context(|| path.display().to_string())?;
     let all = spec.season.iter().map(|event| read(path, event));
-    let all: Vec<DesiredEvent> = all.collect::<anyhow::Result<_>>()?;
+    let all: Vec<DesiredEvent> = all.collect::<Result<_>>()?;
     for desired in &all {
         let planned = match super::find(client, &desired.spec)?.0 {
             None => super::steps::plan_creation(desired),
@@ -55,8 +54,7 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
     let ids = reports.iter().map(|report| report["event_id"].as_u64());
     let event_ids: Option<Vec<u64>> = ids.collect();
     if let Some(ids) = &event_ids {
-        let ids: Vec<String> = ids.iter().map(u64::to_string).collect();
-        tables.push(format!("season {}", ids.join(" ")));
+        tables.push(format!("season {}", crate::tables::joined(ids, " ")));
     }
     let report = json!({ "event_ids": event_ids, "events": reports });
     let reason =
@@ -65,13 +63,13 @@ pub fn run(client: &Client, path: &Path, spec: &EventFile, yes: bool) -> anyhow:
 }
 
 /// Sets the name of the season that an event belongs to.
-pub fn link(client: &Client, event: u64, name: &str) -> anyhow::Result<()> {
+pub fn link(client: &Client, event: u64, name: &str) -> Result<()> {
     // The file lists the season's events, which may be at several venues.
     let body = ChangeEvent { season: Some(name.into()), join_season: Some(true), ..ChangeEvent::default() };
     client.execute(&api::ChangeEvent { event_id: event, body })
 }
 
-fn check(spec: &EventFile) -> anyhow::Result<()> {
+fn check(spec: &EventFile) -> Result<()> {
     let count = spec.season.len();
     if !(2..=EVENTS_MAX).contains(&count) {
         bail!("a season must have 2 to {EVENTS_MAX} events, but this one has {count}");
@@ -84,8 +82,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
     }
     if spec.queue.is_some() {
         bail!(
-            "a season file cannot have a waiting room. Enable one for its first event with \
-             `onsale ctl queue enable`"
+            "a season file cannot have a waiting room. Enable one for its first event with `onsale ctl queue enable`"
         );
     }
     for (at, season_event) in spec.season.iter().enumerate() {
@@ -99,7 +96,7 @@ fn check(spec: &EventFile) -> anyhow::Result<()> {
     Ok(())
 }
 
-fn read(path: &Path, season_event: &SeasonEvent) -> anyhow::Result<DesiredEvent> {
+fn read(path: &Path, season_event: &SeasonEvent) -> Result<DesiredEvent> {
     let season_event = season_event.clone();
     file::read_with(path, |spec| {
         spec.season_name = Some(spec.name.trim().to_owned());

@@ -5,21 +5,21 @@
 
 use std::collections::HashSet;
 use std::fmt;
-use std::time::{SystemTime, UNIX_EPOCH};
 
-use anyhow::{anyhow, bail};
+use anyhow::{Result, anyhow, bail};
 use onsale_api::listing::Listing;
+use onsale_api::local_time::at_venue;
 use onsale_api::requests::{Ceiling, ChangeEvent, EnableQueue, MoveQueue, QueueLane, QueueSettings, Rules};
 use onsale_api::responses::{self, EventSummary, Queue};
-use onsale_api::{local_time, policy_file, price_list, timestamp};
+use onsale_api::{policy_file, price_list, timestamp};
 use onsale_prices::PriceList;
 use onsale_proto::channel::v1::SeatMap;
 
 use super::file::{DesiredEvent, Prices};
 use super::performance;
 use super::source::Source;
-use crate::api;
 use crate::client::Client;
+use crate::{api, files, waiting_room};
 
 /// One change to make.
 #[derive(Debug)]
@@ -66,7 +66,7 @@ impl fmt::Display for Step {
                 let places = crate::tables::pluralise(places, "place");
                 write!(f, "create the event with {places}")?;
                 if let Some(starts_at) = starts_at {
-                    write!(f, ", starting at {}", local_time::at_venue(starts_at))?;
+                    write!(f, ", starting at {}", at_venue(starts_at))?;
                 }
                 f.write_str(if *test_mode { ", in test mode" } else { "" })
             }
@@ -80,7 +80,7 @@ impl fmt::Display for Step {
             Step::Listing(_) => write!(f, "set the listing"),
             Step::Sellers { invited_only: true } => write!(f, "admit only invited partners"),
             Step::Sellers { invited_only: false } => write!(f, "admit all partners"),
-            Step::OpenAt(time) => write!(f, "open the sale at {}", local_time::at_venue(time)),
+            Step::OpenAt(time) => write!(f, "open the sale at {}", at_venue(time)),
             Step::Rules { from, to } => write!(f, "set rules: {}", rule_changes(from, to)),
             Step::Prices { changes, .. } if changes.is_empty() => {
                 write!(f, "set the price list")
@@ -97,14 +97,12 @@ impl fmt::Display for Step {
             Step::Note(note) if note.is_empty() => write!(f, "remove the box office note"),
             Step::Note(_) => write!(f, "set the box office note"),
             Step::EnableQueue(queue) => {
-                let (lobby, opens) = (&queue.lobby_at, &queue.opens_at);
-                let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
+                let (lobby, opens) = (at_venue(&queue.lobby_at), at_venue(&queue.opens_at));
                 write!(f, "open a waiting room at {lobby}, and the sale at {opens}")?;
                 f.write_str(if queue.high_demand { ", with high demand on" } else { "" })
             }
             Step::MoveQueue(times) => {
-                let (lobby, opens) = (&times.lobby_at, &times.opens_at);
-                let (lobby, opens) = (local_time::at_venue(lobby), local_time::at_venue(opens));
+                let (lobby, opens) = (at_venue(&times.lobby_at), at_venue(&times.opens_at));
                 write!(f, "move the waiting room to {lobby}, and the sale to {opens}")
             }
             Step::Admission(_) => write!(f, "set the waiting room's admission limits and lane weights"),
@@ -137,11 +135,11 @@ fn rule_changes(from: &Rules, to: &Rules) -> String {
 }
 
 /// Plans the creation of a new event.
-pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Vec<Step>> {
+pub(crate) fn plan_creation(desired: &DesiredEvent) -> Result<Vec<Step>> {
     let DesiredEvent { spec, prices, .. } = desired;
     spec.first_rules().into_domain(spec.test_mode)?;
     if let Some(starts_at) = &spec.starts_at
-        && !is_future(starts_at)?
+        && !is_future(starts_at)
     {
         bail!("starts_at is in the past: {starts_at}");
     }
@@ -160,21 +158,20 @@ pub(crate) fn plan_creation(desired: &DesiredEvent) -> anyhow::Result<Vec<Step>>
     Ok(steps)
 }
 
-fn is_future(time: &str) -> anyhow::Result<bool> {
-    let now_ms = SystemTime::now().duration_since(UNIX_EPOCH)?.as_millis() as i64;
-    Ok(timestamp::parse(time).is_some_and(|at| at > now_ms))
+fn is_future(time: &str) -> bool {
+    timestamp::parse(time).is_some_and(|at| at > files::now_ms() as i64)
 }
 
 /// A waiting room collects visitors before its sale opens, so the opening must be in the future.
-fn enable_queue(queue: &EnableQueue) -> anyhow::Result<Step> {
-    if !is_future(&queue.opens_at)? {
+fn enable_queue(queue: &EnableQueue) -> Result<Step> {
+    if !is_future(&queue.opens_at) {
         bail!("opens_at is in the past: {}", queue.opens_at);
     }
     Ok(Step::EnableQueue(queue.clone()))
 }
 
 /// Fails if the file's test mode or seating plan differs from the event's, because it cannot change them.
-fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<()> {
+fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> Result<()> {
     let (id, plan) = (event.entry.event_id, desired.plan.display());
     if u64::from(desired.places) != event.seats.total {
         bail!(
@@ -215,7 +212,7 @@ fn check_fixed_parts(client: &Client, desired: &DesiredEvent, event: &EventSumma
 }
 
 /// Returns the invited partners, whose allotments and commissions stay unless the file names them.
-fn invited_partners(client: &Client, event: u64) -> anyhow::Result<Vec<InvitedPartner>> {
+fn invited_partners(client: &Client, event: u64) -> Result<Vec<InvitedPartner>> {
     let mut list = client.json(&api::ListSellers { event_id: event })?;
     let mut partners: Vec<InvitedPartner> = serde_json::from_value(list["sellers"].take())?;
     partners.retain(|it| it.invited_to.is_some());
@@ -231,7 +228,7 @@ struct InvitedPartner {
 }
 
 /// Plans the update of an existing event. Fails if the file states something that cannot be applied.
-pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> anyhow::Result<Vec<Step>> {
+pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &EventSummary) -> Result<Vec<Step>> {
     let DesiredEvent { spec, source, .. } = desired;
     let id = event.entry.event_id;
     check_fixed_parts(client, desired, event)?;
@@ -240,9 +237,8 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     let mut steps = Vec::new();
     let mut change = Box::new(performance::difference(spec, &event.entry));
     // An opening time in the past opens the sale at once, so defer it until the prices and the policy are set.
-    let opens_at = change
-        .sale_opens_at
-        .take_if(|time| event.phase == "announced" && !time.is_empty() && matches!(is_future(time), Ok(false)));
+    let opens_at =
+        change.sale_opens_at.take_if(|time| event.phase == "announced" && !time.is_empty() && !is_future(time));
     let has_buyers = event.orders > 0;
     steps.extend((*change != ChangeEvent::default()).then_some(Step::UpdateDetails { change, has_buyers }));
     let mut to = spec.rules.apply_to(&event.rules, |channel| invited.iter().any(|it| it.channel == Some(channel)));
@@ -254,7 +250,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
     let mut from = event.rules.clone();
     from.channels.sort_by_key(|channel| channel.channel);
     if to != from {
-        to.clone().into_domain(spec.test_mode).map_err(|problem| desired.source.locate(problem))?;
+        to.clone().into_domain(spec.test_mode).map_err(|problem| source.locate(problem))?;
         steps.push(Step::Rules { from, to });
     }
     if let Some(prices) = &desired.prices {
@@ -272,8 +268,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         let is_moved = performance::is_rescheduled(spec, &event.entry);
         let policy = Step::Policy(text.clone());
         if is_moved {
-            performance::check_entry(text, is_same, spec, &event.entry)
-                .map_err(|error| desired.source.locate(error))?;
+            performance::check_entry(text, is_same, spec, &event.entry).map_err(|error| source.locate(error))?;
         }
         // Rescheduling shifts the stored entry times, so set the policy again to restore those in the file.
         steps.extend((is_moved || !is_same).then_some(policy));
@@ -290,8 +285,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
         steps.extend(spec.season_name.clone().map(Step::Season));
     }
     if let Some(queue) = &spec.queue {
-        let current = client.send_optional("NO_ROOM", &api::GetQueue { event_id: id })?;
-        match current {
+        match client.send_optional("NO_ROOM", &api::GetQueue { event_id: id })? {
             Some(current) => {
                 check_fixed_settings(queue, &current, source).map_err(|error| source.locate(error))?;
                 steps.extend(changed_times(queue, &current).map(Step::MoveQueue));
@@ -301,7 +295,7 @@ pub(crate) fn plan_update(client: &Client, desired: &DesiredEvent, event: &Event
                 steps.extend(switches.then_some(Step::HighDemand(queue.high_demand)));
             }
             None if event.phase == "announced" => {
-                steps.push(enable_queue(queue).map_err(|error| desired.source.locate(error))?)
+                steps.push(enable_queue(queue).map_err(|error| source.locate(error))?)
             }
             None => {
                 let phase = &event.phase;
@@ -342,8 +336,7 @@ fn is_same_plan(map: &SeatMap, layout: &responses::Layout) -> bool {
 fn price_step(desired: &Prices, current: Option<&responses::Prices>) -> Option<Step> {
     let text = desired.text.clone();
     let Some(current) = current else {
-        let changes = Vec::new();
-        return Some(Step::Prices { text, changes });
+        return Some(Step::Prices { text, changes: Vec::new() });
     };
     // An outdated list was stored under an earlier way of calculating prices. Sending the same text again updates it.
     if current.outdated && current.file == text {
@@ -379,8 +372,7 @@ fn other_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
 fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     let price = |list: &PriceList, category: Option<usize>, kind: &str| {
         let category = category?;
-        let mut types = list.list.types.iter();
-        let kind = types.position(|it| it.id.eq_ignore_ascii_case(kind))?;
+        let kind = list.list.types.iter().position(|it| it.id.eq_ignore_ascii_case(kind))?;
         let price = list.list.prices.get(category)?.get(kind).copied().flatten();
         price.map(|price| list.currency().format_amount(price))
     };
@@ -392,8 +384,7 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
     // Compare every category and ticket type of either list, so that added and removed prices are reported too.
     let [before, after] = [from, to].map(|list| onsale_units::text::Names::new(&list.categories));
     let ((mut categories, mut types), (old_categories, old_types)) = (names(to), names(from));
-    let old_categories = old_categories.into_iter();
-    categories.extend(old_categories.filter(|name| after.find(name).is_none()));
+    categories.extend(old_categories.into_iter().filter(|name| after.find(name).is_none()));
     types.extend(old_types);
     let mut seen = HashSet::new();
     types.retain(|kind| seen.insert(kind.clone()));
@@ -411,7 +402,7 @@ fn price_changes(from: &PriceList, to: &PriceList) -> Vec<String> {
 }
 
 /// Fails if the file gives a waiting room another value for something that is fixed once it is enabled.
-fn check_fixed_settings(desired: &EnableQueue, current: &Queue, source: &Source) -> anyhow::Result<()> {
+fn check_fixed_settings(desired: &EnableQueue, current: &Queue, source: &Source) -> Result<()> {
     let members = |lane: &QueueLane| (lane.channel, lane.class);
     let same_lanes = desired.lanes.iter().map(members).eq(current.lanes.iter().map(|lane| members(&lane.rules)));
     // High demand overrides the tickets per pass and the lanes.
@@ -432,14 +423,7 @@ fn check_fixed_settings(desired: &EnableQueue, current: &Queue, source: &Source)
 fn changed_admission(desired: &EnableQueue, current: &Queue, source: &Source) -> Option<QueueSettings> {
     let weights = Vec::from_iter(desired.lanes.iter().map(|lane| lane.weight));
     let keeps_weights = current.high_demand || weights.iter().eq(current.lanes.iter().map(|lane| &lane.rules.weight));
-    let before = QueueSettings {
-        paused: current.paused,
-        closed: current.closed,
-        per_minute: Some(Ceiling(current.per_minute)),
-        max_active: Some(Ceiling(current.at_the_desk_max)),
-        hold_ms: current.hold_ms,
-        weights: Vec::new(),
-    };
+    let before = waiting_room::settings_of(current);
     let after = QueueSettings {
         per_minute: Some(Ceiling(desired.per_minute.or(current.per_minute))),
         max_active: Some(Ceiling(desired.max_active.or(current.at_the_desk_max))),

@@ -1,12 +1,12 @@
-//! The local state of one gate: its offline bundle ([`OfflineBundle`]), and a journal of accepted scans. A scan is synced to disk
-//! before the visitor is let through. A [`Passage`] is the time, gate and direction of a scan, and [`Passed`] pairs it
-//! with the ticket.
+//! The local state of one gate: its offline bundle ([`OfflineBundle`]), and a journal of accepted scans. A scan is
+//! synced to disk before the visitor is let through. A [`Passage`] is the time, gate and direction of a scan, and
+//! [`Passed`] pairs it with the ticket.
 
 use std::fs::File;
 use std::io::Write as _;
 use std::path::{Path, PathBuf};
 
-use anyhow::{Context as _, ensure};
+use anyhow::{Context as _, Result, ensure};
 use onsale_api::requests::{Redeem, UPLOAD_MAX};
 use onsale_auth::secret;
 use onsale_tickets::bundle::{OfflineBundle, Passage, Passed};
@@ -42,6 +42,11 @@ pub struct Bundle {
     shift_ms: i64,
 }
 
+pub struct Decision {
+    pub verdict: Verdict,
+    pub is_offline: bool,
+}
+
 /// A journal line: one accepted scan, timed by this computer's clock.
 #[derive(Serialize, Deserialize)]
 struct Line {
@@ -50,21 +55,21 @@ struct Line {
 }
 
 /// Saves a newly downloaded bundle and the clock offset.
-pub fn store(dir: &Path, api_key: &str, bundle: OfflineBundle) -> anyhow::Result<Bundle> {
+pub fn store(dir: &Path, api_key: &str, bundle: OfflineBundle) -> Result<Bundle> {
     let shift_ms = bundle.contents.made_at_ms as i64 - files::now_ms() as i64;
     write_bundle(dir, api_key, &bundle)?;
     files::write_json(&dir.join(CLOCK), &shift_ms)?;
     Bundle::new(bundle, shift_ms)
 }
 
-fn write_bundle(dir: &Path, api_key: &str, bundle: &OfflineBundle) -> anyhow::Result<()> {
+fn write_bundle(dir: &Path, api_key: &str, bundle: &OfflineBundle) -> Result<()> {
     let encrypted = secret::encrypt(api_key.as_bytes(), BUNDLE_CONTEXT, serde_json::to_vec(bundle)?);
     let encrypted = encrypted.context("cannot encrypt the offline bundle")?;
     files::write_bytes(&dir.join(BUNDLE), &[&bundle.contents.event_id.to_be_bytes()[..], &encrypted[..]].concat())
 }
 
 /// Returns the stored bundle, unless there is none or it was saved with another key.
-fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> anyhow::Result<Option<OfflineBundle>> {
+fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> Result<Option<OfflineBundle>> {
     let (file, plain) = (dir.join(BUNDLE), dir.join(PLAIN_BUNDLE));
     if plain.exists() {
         write_bundle(dir, api_key, &files::read_json::<OfflineBundle>(&plain)?)?;
@@ -89,7 +94,7 @@ fn read_bundle(dir: &Path, api_key: &str, event_id: u64) -> anyhow::Result<Optio
 }
 
 impl Bundle {
-    fn new(bundle: OfflineBundle, shift_ms: i64) -> anyhow::Result<Bundle> {
+    fn new(bundle: OfflineBundle, shift_ms: i64) -> Result<Bundle> {
         Ok(Bundle { scanner: Scanner::new(bundle).context("the offline bundle is corrupt")?, shift_ms })
     }
 
@@ -109,7 +114,7 @@ fn passage(request: &Redeem, shift_ms: i64) -> Passage {
 const JOURNAL_BYTES_MAX: usize = 1 << 30;
 
 impl State {
-    pub fn open(dir: PathBuf, api_key: &str, event_id: u64) -> anyhow::Result<State> {
+    pub fn open(dir: PathBuf, api_key: &str, event_id: u64) -> Result<State> {
         std::fs::create_dir_all(&dir).with_context(|| dir.display().to_string())?;
         let file = dir.join(JOURNAL);
         let lock = files::lock(&file)?;
@@ -139,7 +144,7 @@ impl State {
     }
 
     /// Decides a scan offline.
-    pub fn decide(&self, request: &Redeem) -> anyhow::Result<Verdict> {
+    pub fn decide(&self, request: &Redeem) -> Result<Verdict> {
         let bundle = self.bundle.as_ref();
         let Bundle { scanner, shift_ms } = bundle.context("the gate has no offline bundle")?;
         let passage = passage(request, *shift_ms);
@@ -147,8 +152,7 @@ impl State {
         let claim = request.claim_at(scanner.event_id(), |code| scanner.read(code, passage.at_ms));
         let verdict = claim.map_or_else(Verdict::from, |claim| scanner.decide(&claim, &passage));
         // A typed ticket number ends in check letters. If they are wrong, that refusal replaces the verdict.
-        let typed = request.number.as_ref();
-        let refusal = typed.and_then(|it| scanner.number_refusal(it, &verdict));
+        let refusal = request.number.as_ref().and_then(|it| scanner.number_refusal(it, &verdict));
         Ok(refusal.unwrap_or(verdict))
     }
 
@@ -158,7 +162,8 @@ impl State {
     }
 
     /// Journals a scan if it was accepted.
-    pub fn record(&mut self, request: &Redeem, verdict: &Verdict, is_offline: bool) -> anyhow::Result<()> {
+    pub fn record(&mut self, request: &Redeem, decision: &Decision) -> Result<()> {
+        let (verdict, is_offline) = (&decision.verdict, decision.is_offline);
         if verdict.passes {
             let line =
                 Line { passed: Passed { ticket: verdict.ticket.clone(), passage: passage(request, 0) }, is_offline };

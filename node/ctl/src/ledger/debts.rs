@@ -9,10 +9,9 @@ use onsale_api::responses::Applied;
 use onsale_api::text::id_text;
 use serde_json::Value;
 
-use super::rows;
 use crate::client::{Client, parameter};
-use crate::reports::report;
-use crate::{Output, api, tables};
+use crate::reports::{report, rows};
+use crate::{Output, api};
 
 #[derive(Subcommand, Debug)]
 pub enum Debts {
@@ -85,8 +84,7 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             Ok(output)
         }
         Debts::MarkPaid { event, kind, id, amount, early } => {
-            let applied = mark_paid(client, event, kind, &id, &amount, early)?;
-            Output::new(&applied, tables::applied(&applied, "marked as paid"))
+            Output::applied(&mark_paid(client, event, &id, DebtPaid { kind, amount, early })?, "marked as paid")
         }
         Debts::MarkRefundsPaid { event, partner } => {
             anyhow::ensure!(
@@ -98,7 +96,8 @@ pub fn run(client: &Client, verb: Debts) -> anyhow::Result<Output> {
             let money = |amount: &Value| format_amount(amount.as_i64().unwrap_or(0), currency);
             for debt in rows(&owed["debts"]) {
                 let id = debt["debt_id"].as_str().unwrap_or_default();
-                mark_paid(client, event, DebtKind::Refund, id, &money(&debt["amount"]), false)
+                let paid = DebtPaid { kind: DebtKind::Refund, amount: money(&debt["amount"]), early: false };
+                mark_paid(client, event, id, paid)
                     .with_context(|| format!("stopped at order {id}. Repeat the command to continue"))?;
             }
             let total = money(&owed["total"]);
@@ -122,28 +121,13 @@ fn list(client: &Client, event: u64, id: Option<u128>, partner_id: Option<u32>) 
     }
 }
 
-fn mark_paid(
-    client: &Client,
-    event: u64,
-    kind: DebtKind,
-    id: &str,
-    amount: &str,
-    early: bool,
-) -> anyhow::Result<Applied> {
-    let amount = amount.to_owned();
+fn mark_paid(client: &Client, event_id: u64, id: &str, body: DebtPaid) -> anyhow::Result<Applied> {
     // Refunds use the order's route, because box offices and organisers lack the permission for the general debts
     // route.
-    if kind == DebtKind::Refund {
-        client.send(&api::MarkRefundPaid {
-            event_id: event,
-            order_id: parameter("order_id", id)?,
-            body: RefundPaid { amount },
-        })
+    if body.kind == DebtKind::Refund {
+        let body = RefundPaid { amount: body.amount };
+        client.send(&api::MarkRefundPaid { event_id, order_id: parameter("order_id", id)?, body })
     } else {
-        client.send(&api::MarkDebtPaid {
-            event_id: event,
-            debt_id: parameter("debt_id", id)?,
-            body: DebtPaid { kind, amount, early },
-        })
+        client.send(&api::MarkDebtPaid { event_id, debt_id: parameter("debt_id", id)?, body })
     }
 }

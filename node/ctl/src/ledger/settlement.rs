@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 
 use serde_json::{Value, json};
 
-use super::rows;
 use crate::Output;
 use crate::catalogue::Catalogue;
-use crate::reports::report;
+use crate::reports::{report, rows};
 
 /// The amount fields of an account, from its opening balance (`before`) to its closing one (`owed`).
 const SUMS: &str = "before sold returned transferred owed";

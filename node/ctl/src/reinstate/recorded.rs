@@ -9,7 +9,9 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_api::gap::{Line, Recorded};
 use onsale_api::requests::Reapply;
 use onsale_api::responses::{Reapplied, Reinstated};
+use onsale_api::sets::set_of;
 use onsale_api::text::id_text;
+use onsale_map::CollectMap as _;
 
 use super::{Args, NEW_CODES, Remark, Report, record};
 use crate::api;
@@ -28,8 +30,7 @@ pub fn reapply(
     report: &mut Report,
 ) -> anyhow::Result<Vec<Line>> {
     // Pair each recording with the lines that it covers.
-    let pairs = recordings.iter().map(|it| (it.event_id, (it, Vec::new())));
-    let mut events: BTreeMap<_, _> = pairs.collect();
+    let mut events = recordings.iter().map(|it| (it.event_id, (it, Vec::new()))).collect_map();
     let mut unrecorded = Vec::new();
     for line in lines {
         match events.get_mut(&line.event_id) {
@@ -40,7 +41,7 @@ pub fn reapply(
     // A recorded ID without a line was deleted by the operator.
     let mut deleted = BTreeSet::new();
     for (recorded, lines) in events.values() {
-        deleted.extend(&recorded.ids - &lines.iter().map(Line::id).collect());
+        deleted.extend(&recorded.ids - &set_of(lines.iter().map(Line::id)));
     }
     let send = |recorded: &Recorded, omitted: &Omitted, dry_run: bool| {
         // The event in which a conflict arose still tries that order, so that it reports the reason.
@@ -82,7 +83,7 @@ pub fn reapply(
         result.unfit.retain(|id, _| {
             recorded.ids.contains(id) || !omitted.contains_key(id) || !recordings.iter().any(|it| it.ids.contains(id))
         });
-        let listed: BTreeSet<String> = lines.iter().map(Line::id).collect();
+        let listed = set_of(lines.iter().map(Line::id));
         for line in lines {
             let id = line.id();
             let outcome = if let Some(reason) = result.unfit.get(&id) {
@@ -112,8 +113,7 @@ pub fn reapply(
         };
         let conflicts = result.unfit.into_iter();
         report.unfit.extend(conflicts.filter_map(remark_if_unlisted));
-        let reissued_ids = result.new_codes.into_iter();
-        let new_codes = reissued_ids.map(|id| (id, NEW_CODES.into()));
+        let new_codes = result.new_codes.into_iter().map(|id| (id, NEW_CODES.into()));
         report.new_codes.extend(new_codes.filter_map(remark_if_unlisted));
     }
     Ok(unrecorded)

@@ -64,13 +64,11 @@ impl Alerts {
     }
 
     fn evaluate(&self, response: Response) -> anyhow::Result<Vec<String>> {
-        let groups = response.data.groups.into_iter();
-        let ours = groups.filter(|group| group.name.starts_with(GROUP_PREFIX));
+        let ours = response.data.groups.into_iter().filter(|group| group.name.starts_with(GROUP_PREFIX));
         let rules: Vec<Rule> = ours.flat_map(|group| group.rules).collect();
         ensure!(
             !rules.is_empty(),
-            "this Prometheus server has none of Onsale's alerts. Load the rules in \
-             grafana/alerts"
+            "this Prometheus server has none of Onsale's alerts. Load the rules in grafana/alerts"
         );
         let is_named = |rule: &Rule, name: &str| rule.name.eq_ignore_ascii_case(name);
         for name in &self.ignored {

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::fmt;
 use std::str::FromStr;
 
-use anyhow::{Context as _, bail, ensure};
+use anyhow::{Context as _, Result, bail, ensure};
 use onsale_api::responses::{GroupView, NodeView};
 
 use crate::top::dashboard;
@@ -23,7 +23,7 @@ pub struct Version {
 impl FromStr for Version {
     type Err = anyhow::Error;
 
-    fn from_str(text: &str) -> anyhow::Result<Version> {
+    fn from_str(text: &str) -> Result<Version> {
         let text = text.trim().trim_start_matches(['v', 'V']).to_owned();
         let numbers = text.split(['-', '+']).next().unwrap_or_default().split('.');
         let numbers: Option<Vec<u64>> = numbers.map(|number| number.parse().ok()).collect();
@@ -89,7 +89,7 @@ impl Health {
 
     /// Returns the node to restart now. A node that is down goes first despite other problems, so that a version that
     /// fails to start can be rolled back. The root group's leader goes last.
-    pub(crate) fn next_to_restart(&self, remaining: &BTreeSet<u64>, may_interrupt: bool) -> anyhow::Result<&Node> {
+    pub(crate) fn next_to_restart(&self, remaining: &BTreeSet<u64>, may_interrupt: bool) -> Result<&Node> {
         let down: Vec<&Node> = self.nodes.iter().filter(|node| node.is_down).collect();
         if let [node] = down[..]
             && remaining.contains(&node.id)
@@ -109,8 +109,7 @@ impl Health {
         let loses_majority = |group: &&GroupView| group.voters.len() < 3 && group.voters.contains(&node.id);
         match self.groups.iter().find(loses_majority) {
             Some(group) if !may_interrupt => bail!(
-                "group {} has no majority without node {}. Pass --interrupt to accept the \
-                 downtime",
+                "group {} has no majority without node {}. Pass --interrupt to accept the downtime",
                 group.group_id,
                 node.id
             ),
@@ -119,7 +118,7 @@ impl Health {
     }
 
     /// Returns the node's new state, or fails if it is not yet running as a new process.
-    pub(crate) fn restarted(&self, before: &Node) -> anyhow::Result<&Node> {
+    pub(crate) fn restarted(&self, before: &Node) -> Result<&Node> {
         let id = before.id;
         let now = self.node(id).filter(|now| now.started_s.is_some());
         let now = now.with_context(|| format!("node {id} has not come back"))?;
@@ -131,7 +130,7 @@ impl Health {
     }
 
     /// Checks that nothing is wrong and that no restarted node has started once more.
-    pub(crate) fn check_stable(&self, restarted: &[Node]) -> anyhow::Result<()> {
+    pub(crate) fn check_stable(&self, restarted: &[Node]) -> Result<()> {
         self.check_healthy()?;
         for Node { id, started_s, .. } in restarted {
             ensure!(
@@ -142,7 +141,7 @@ impl Health {
         Ok(())
     }
 
-    fn check_healthy(&self) -> anyhow::Result<()> {
+    fn check_healthy(&self) -> Result<()> {
         ensure!(self.problems.is_empty(), "{}", self.problems.join("; "));
         Ok(())
     }

@@ -89,10 +89,7 @@ pub(crate) fn price_proposal(proposal: &PriceProposal) -> String {
         ]);
     }
     align_right(&mut table, &[1, 2, 3]);
-    format!(
-        "{table}\nreason: {reason}\nto approve: onsale ctl events decide-prices {event_id} \
-         {proposal_id} --approve"
-    )
+    format!("{table}\nreason: {reason}\nto approve: onsale ctl events decide-prices {event_id} {proposal_id} --approve")
 }
 
 pub(crate) fn price_decision(decision: &PriceDecision) -> String {

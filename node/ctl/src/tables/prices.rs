@@ -82,8 +82,7 @@ pub fn earnings(earnings: &Earnings) -> String {
     let tickets: i64 = earnings.earned.iter().map(|row| row.amount).sum();
     let extras = earnings.total - tickets;
     let mut text = format!(
-        "{table}\n{} priced orders paid {} {}: tickets {}, fees and added tax {}; total tax \
-         {}",
+        "{table}\n{} priced orders paid {} {}: tickets {}, fees and added tax {}; total tax {}",
         earnings.orders - earnings.orders_without_price,
         money(earnings.total),
         earnings.currency,

@@ -1,10 +1,9 @@
 //! Renders the seats that a command affected, an event's blocked seats, and the rows of a seating plan.
 
-use std::collections::BTreeSet;
-
 use onsale_api::requests::Span;
 use onsale_api::responses::{Applied, Blocked, Place};
 use onsale_api::revision::EventLayout;
+use onsale_api::sets::set_of;
 
 use super::{align_right, new_table, pluralise};
 
@@ -58,7 +57,7 @@ pub(crate) fn seat_list(places: &[Place]) -> String {
 /// out, so a row may take several lines.
 pub fn layout(plan: &EventLayout) -> String {
     let mut table = new_table(&["row", "seats", "first", "last", "numbers"]);
-    let retired = BTreeSet::from_iter(plan.retired_seats.iter().copied());
+    let retired = set_of(plan.retired_seats.iter().copied());
     for (number, section) in (0_u32..).zip(&plan.layout.sections) {
         let mut indices = 0_u32..;
         for row in &section.rows {

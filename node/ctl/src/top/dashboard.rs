@@ -154,8 +154,7 @@ fn event_row(event: &Event, before: Option<&Sample>) -> EventRow {
 
 /// Lists the problems of nodes and Raft groups.
 pub(crate) fn cluster_problems(sample: &Sample) -> Vec<String> {
-    let nodes = sample.nodes.nodes.iter();
-    let by_node = nodes.flat_map(|node| node_problems(node, sample));
+    let by_node = sample.nodes.nodes.iter().flat_map(|node| node_problems(node, sample));
     by_node.chain(group_problems(&sample.groups)).collect()
 }
 

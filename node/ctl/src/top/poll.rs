@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::thread;
 use std::time::{Duration, Instant};
 
-use anyhow::bail;
+use anyhow::{Result, bail};
 use onsale_api::platform_problems::PlatformProblem;
 use onsale_api::problem::Problem;
 use onsale_api::responses::{EventEntry, EventList, EventSummary, GroupList, NodeList, Queue};
@@ -30,7 +30,7 @@ pub struct Sample {
     pub url: String,
     pub nodes: NodeList,
     pub groups: GroupList,
-    pub metrics: BTreeMap<u64, anyhow::Result<Scrape>>,
+    pub metrics: BTreeMap<u64, Result<Scrape>>,
     pub events: Vec<Event>,
     /// Events that are not closed and not shown.
     pub other_events: usize,
@@ -69,7 +69,7 @@ impl Poller {
     }
 
     /// Like `poll`, but first refreshes a stale catalogue, which determines the busiest events.
-    pub(crate) fn poll_with_catalogue(&mut self) -> anyhow::Result<Sample> {
+    pub(crate) fn poll_with_catalogue(&mut self) -> Result<Sample> {
         let age = self.catalogue_at.map(|at| at.elapsed());
         if age.is_none_or(|age| age > CATALOGUE_TTL) {
             let catalogue = Catalogue::read(&self.client);
@@ -79,7 +79,7 @@ impl Poller {
         self.poll()
     }
 
-    pub fn poll(&mut self) -> anyhow::Result<Sample> {
+    pub fn poll(&mut self) -> Result<Sample> {
         let at = Instant::now();
         let nodes = self.nodes()?;
         let (client, catalogue) = (&self.client, &self.catalogue);
@@ -91,8 +91,7 @@ impl Poller {
                 (node.node_id, scope.spawn(scrape))
             });
             let metrics: Vec<_> = metrics.collect();
-            let events = entries.into_iter();
-            let events = events.map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
+            let events = entries.into_iter().map(|entry| scope.spawn(move || fetch_event(client, entry, catalogue)));
             let events: Vec<_> = events.collect();
             let groups = client.send(&api::ListGroups { query: Default::default() });
             let metrics = metrics.into_iter().map(|(id, task)| (id, join(task)));
@@ -113,14 +112,13 @@ impl Poller {
     }
 
     /// Lists the nodes, and switches to another one if the current node is unreachable.
-    fn nodes(&mut self) -> anyhow::Result<NodeList> {
+    fn nodes(&mut self) -> Result<NodeList> {
         let nodes: NodeList = match self.client.send(&api::ListNodes {}) {
             Ok(nodes) => nodes,
             // The node did answer, with an API error, so another node would not help.
             Err(error) if error.is::<Problem>() => return Err(error),
             Err(error) => {
-                let addresses = self.fallbacks.iter();
-                let mut fallbacks = addresses.map(|address| self.client.for_address(address));
+                let mut fallbacks = self.fallbacks.iter().map(|address| self.client.for_address(address));
                 let reachable = fallbacks.find_map(|client| Some((client.send(&api::ListNodes {}).ok()?, client)));
                 let (nodes, client) = reachable.ok_or(error)?;
                 self.client = client;
@@ -141,7 +139,7 @@ fn fallbacks(url: &str, addresses: Vec<String>) -> Vec<String> {
 }
 
 /// Returns the events to show, and the number of others that are not closed.
-fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> anyhow::Result<(Vec<EventEntry>, usize)> {
+fn choose(list: EventList, selected: &[u64], catalogue: &Catalogue) -> Result<(Vec<EventEntry>, usize)> {
     let is_listed = |id: &&u64| list.events.iter().any(|entry| entry.event_id == **id);
     if let Some(id) = selected.iter().find(|id| !is_listed(id)) {
         bail!("there is no event {id}. List events with `onsale ctl events list`");

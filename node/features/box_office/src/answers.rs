@@ -72,7 +72,7 @@ impl BoxOfficeAdmin {
             ticket_type: it.listed.kind,
         }));
         let is_masked = !call.caller.role.may(Right::ReadPersonal);
-        let answers = current(&self.node, event_id, order, is_masked).await?;
+        let answers = current(&self.node, event_id, order, self.node.decryptor(event_id).masked_if(is_masked)).await?;
         if !answers.is_empty() && !is_masked {
             self.node.audit_read(event_id, DisclosureKind::Order).await?;
         }
@@ -87,7 +87,7 @@ impl BoxOfficeAdmin {
     ) -> Answer<Applied> {
         let stored = self.whole_order(event_id, order).await?.order;
         let seller = (stored.partner, stored.channel);
-        let command = command(&self.node, event_id, (order, seller.0), &change.answers).await?;
+        let command = command(&self.node, event_id, order, seller.0, &change.answers).await?;
         Ok(self.node.command_as(seller, event_id, call.key, command.into()).await?.applied)
     }
 
@@ -109,9 +109,8 @@ impl BoxOfficeAdmin {
     }
 }
 
-async fn current(node: &LocalNode, event_id: u64, order: OrderId, is_masked: bool) -> Answer<Vec<QuestionAnswer>> {
+async fn current(node: &LocalNode, event_id: u64, order: OrderId, decryptor: Decryptor) -> Answer<Vec<QuestionAnswer>> {
     let encrypted = node.query(event_id, move |sale, _| sale.answers(order)).await?;
-    let decryptor = node.decryptor(event_id).masked_if(is_masked);
     Ok(decryptor.answers(&encrypted).map_err(Problem::rejected)?)
 }
 
@@ -130,11 +129,12 @@ pub(crate) fn check_required(sale: &Sale, hold: HoldId, answered: &[(u16, String
 pub(crate) async fn command(
     node: &LocalNode,
     event_id: u64,
-    (order, partner): (OrderId, PartnerId),
+    order: OrderId,
+    partner: PartnerId,
     changes: &[NewAnswer],
 ) -> Answer<Service> {
     let questions = node.query(event_id, |sale, _| sale.options().questions.clone()).await?;
-    let old = current(node, event_id, order, false).await?;
+    let old = current(node, event_id, order, node.decryptor(event_id)).await?;
     let places = answers::apply(&questions, &old, changes).map_err(Problem::bad_request)?;
     let mut answers = Vec::new();
     for (place, all) in places {

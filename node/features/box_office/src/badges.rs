@@ -56,8 +56,7 @@ impl BoxOfficeAdmin {
             let found = read.await?;
             total += found.iter().map(|it| it.answers.len()).sum::<usize>();
             if total > BADGES_MAX {
-                let max = BADGES_MAX;
-                return Err(Problem::bad_request(message!("badges.many", max)).into());
+                return Err(Problem::bad_request(message!("badges.many", BADGES_MAX)).into());
             }
             parties.extend(found);
         }
@@ -66,7 +65,7 @@ impl BoxOfficeAdmin {
         }
         self.node.audit_read(event_id, DisclosureKind::List).await?;
         let venue = self.venue(&replica, key).await?;
-        let (title, decryptor) = (self.node.event_entry(event_id)?.name.clone(), self.node.decryptor(event_id));
+        let (title, decryptor) = (self.node.event_entry(event_id)?.name, self.node.decryptor(event_id));
         let resources = Arc::clone(self.node.dispatcher().resources());
         let print = move || {
             let mut badges = Vec::with_capacity(total);

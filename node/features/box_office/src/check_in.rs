@@ -2,7 +2,7 @@
 //! uploaded scans. A conflict is an offline scan that the sale would have refused.
 
 use std::collections::{BTreeSet, VecDeque};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _};
@@ -30,9 +30,10 @@ use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::bundle::{Kit, Listed, OfflineBundle, Passage, Passed, Way, season_code_hash};
 use onsale_tickets::{Claim, CodeKeys, EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
+use onsale_units::{lock, message};
 
 use crate::real_names::HolderRecord;
-use crate::{BoxOfficeAdmin, door_search, pairing};
+use crate::{BoxOfficeAdmin, pairing};
 
 const VENUES_MAX: usize = 64;
 
@@ -72,13 +73,12 @@ impl BoxOfficeAdmin {
     pub fn venue<'a>(&'a self, replica: &'a SaleHandle, key: IdempotencyKey) -> BoxFuture<'a, Answer<Arc<Venue>>> {
         Box::pin(async move {
             let event_id = replica.id().0;
-            let read = self.node.read(replica, |it, _| (it.ticket_secret(), it.plan_version()));
-            let (secret, version) = read.await?;
+            let (secret, version) = self.node.read(replica, |it, _| (it.ticket_secret(), it.plan_version())).await?;
             let secret = match secret {
                 Some(secret) => secret,
                 None => self.ensure_secret(event_id, key).await?,
             };
-            let cache = || self.venues.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let cache = || lock(&self.venues.0);
             let is_current = |it: &&Arc<Venue>| it.secret == secret && it.map.version == version;
             if let Some(venue) = cache().iter().find(is_current) {
                 return Ok(Arc::clone(venue));
@@ -112,7 +112,7 @@ impl BoxOfficeAdmin {
             }
             match self.bare_number_refusal(event_id, typed).await? {
                 Some(refusal) => Ok(refusal),
-                None => door_search::redeem(self, event_id, call.key, request).await,
+                None => self.redeem_at_door(event_id, call.key, request).await,
             }
         })
     }
@@ -139,8 +139,7 @@ impl BoxOfficeAdmin {
             if onsale_domain::packages::seasons::card::is_code(&text) {
                 replica = self.node.fresh_replica(event_id).await?;
             }
-            let unsigned = self.node.read(&replica, move |sale, _| Claim::unsigned_in(sale, &text));
-            claim = unsigned.await?.map_or(claim, Ok);
+            claim = self.node.read(&replica, move |sale, _| Claim::unsigned_in(sale, &text)).await?.map_or(claim, Ok);
         }
         let claim = match claim {
             Ok(claim) => claim,
@@ -193,15 +192,13 @@ impl BoxOfficeAdmin {
             let (holder, verdict, scan) = self.node.read(&replica, check).await?;
             let verdict = self.check_holder(event_id, &request, holder, verdict).await?;
             match scan.filter(|_| verdict.passes) {
-                Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => {
-                    return Ok(verdict);
-                }
+                Some((id, scan)) if self.record_scan(event_id, id, scan.clone()).await? => return Ok(verdict),
                 // A refusal by the leader is final. Retrying would also count a wrong identity document twice.
                 None if attempt > 0 || request.document.is_some() => return Ok(verdict),
                 _ => replica = self.node.fresh_replica(event_id).await?,
             }
         }
-        let message = onsale_units::message!("gate.limit");
+        let message = message!("gate.limit");
         Ok(Verdict::refusal(Reason::Rules, message))
     }
 
@@ -212,9 +209,7 @@ impl BoxOfficeAdmin {
 
     /// Refuses a typed number without letters if it is that of a valid ticket.
     async fn bare_number_refusal(&self, event_id: u64, typed: Option<String>) -> Answer<Option<Verdict>> {
-        let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else {
-            return Ok(None);
-        };
+        let Some(text) = typed.filter(|it| !it.contains(char::is_alphabetic)) else { return Ok(None) };
         let check = move |sale: &Sale, _: u64| {
             let number = TicketId::find(sale, event_id, &text)?;
             // An imported barcode can resemble a number.
@@ -229,9 +224,7 @@ impl BoxOfficeAdmin {
     /// Returns the search tags of the ticket holders who match a typed name. Names are stored encrypted, and a tag is a
     /// keyed hash by which one can be found. An exact match excludes all others.
     async fn holder_tags(&self, replica: &SaleHandle, name: &str) -> Answer<Vec<Tag>> {
-        let Some(master) = self.node.event_master_key(replica).await? else {
-            return Ok(Vec::new());
-        };
+        let Some(master) = self.node.event_master_key(replica).await? else { return Ok(Vec::new()) };
         let event_id = replica.id().0;
         let mut exact = master.equivalent_tags(event_id, Field::Name, name).into_iter();
         let find_exact = move |sale: &Sale, _| exact.find(|tag| sale.tickets_by_holder(*tag).next().is_some());
@@ -318,7 +311,7 @@ impl BoxOfficeAdmin {
     pub(crate) async fn empty_offline_bundle(&self, replica: &SaleHandle, venue: &Venue) -> Answer<Kit> {
         let is_plan = self.node.read(replica, |sale, _| sale.membership_plan().is_some());
         if is_plan.await? {
-            return Err(Problem::bad_request(onsale_units::message!("members.online")).into());
+            return Err(Problem::bad_request(message!("members.online")).into());
         }
         let (keys, made_at_ms) = (venue.codes.to_bundle(), self.node.now_ms());
         let head = self.node.read(replica, move |sale, _| Kit {
@@ -367,8 +360,7 @@ impl BoxOfficeAdmin {
                     number_generations.insert(TicketId::short(number), generation);
                 }
                 season_codes.extend(code.map(|code| (code, listed.id.clone())));
-                let holder = decryptor.decrypt(holder.as_ref());
-                let holder = holder.map_err(Problem::rejected)?.name;
+                let holder = decryptor.decrypt(holder.as_ref()).map_err(Problem::rejected)?.name;
                 bundle.tickets.push(Listed { holder, ..listed });
             }
         }
@@ -418,7 +410,7 @@ fn check_claim(sale: &Sale, claim: &Claim, names: &[Tag], map: &SeatMap, passage
     }
     // Cards have their own periods, which `redeem_card` checks.
     if sale.membership_plan().is_some() {
-        return Verdict::refusal(Reason::Invalid, onsale_units::message!("gate.unknown"));
+        return Verdict::refusal(Reason::Invalid, message!("gate.unknown"));
     }
     let ticket_of_medium =
         |id: &String| sale.tickets_indexed_under(TicketIndexKey::medium(id), TicketNumber::default()).next();

@@ -66,7 +66,6 @@ impl BoxOfficeAdmin {
         call: &Call,
         CorrectContact { event_id, order_id: order, body: details }: CorrectContact,
     ) -> Answer<Applied> {
-        let key = call.key;
         let (encrypted, has_tickets) = stored_contact(&self.node, event_id, order).await?;
         let current = (self.node.decryptor(event_id).decrypt(encrypted.as_ref())).map_err(Problem::rejected)?;
         let keeps_codes = details.keep_codes.unwrap_or_else(|| !is_from_shop(&current));
@@ -75,7 +74,7 @@ impl BoxOfficeAdmin {
         if encrypted.is_some() && (is_moved || !has_tickets) {
             let purchase = self.customers.purchase_contacts(event_id, order).await?;
             let commands = purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?;
-            let applied = send_in_order(&self.node, key, commands).await?;
+            let applied = send_in_order(&self.node, call.key, commands).await?;
             return Ok(applied.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?);
         }
         let stored = self.whole_order(event_id, order).await?;
@@ -85,8 +84,7 @@ impl BoxOfficeAdmin {
             contact: Some(self.node.encrypt_person(event_id, seller.0, &person).await?),
             referral: String::new(),
         };
-        let result = self.node.command_as(seller, event_id, key, describe.into());
-        Ok(result.await?.applied)
+        Ok(self.node.command_as(seller, event_id, call.key, describe.into()).await?.applied)
     }
 
     /// Queues the order's confirmation again. Refuses if nothing would reach the buyer.
@@ -113,8 +111,7 @@ impl BoxOfficeAdmin {
         } else {
             let seller = (stored.order.partner, stored.order.channel);
             let resend = Service::ResendOrder { order };
-            let result = self.node.command_as(seller, event_id, call.key, resend.into());
-            return Ok(result.await?.applied);
+            return Ok(self.node.command_as(seller, event_id, call.key, resend.into()).await?.applied);
         };
         Err(Problem::new(Reason::Conflict, reason).into())
     }

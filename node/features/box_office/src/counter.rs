@@ -17,12 +17,12 @@ use onsale_api::operations::money::till::PaymentMethod;
 use onsale_api::prices::price_message;
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::requests;
 use onsale_api::requests::VoucherCode;
-use onsale_api::responses::{Cart, CartPlace, PrintedOrder, VoucherBalance};
+use onsale_api::responses::{Applied, Cart, CartPlace, PrintedOrder, VoucherBalance};
 use onsale_api::text::{id_text, time_text};
-use onsale_api::{requests, responses};
 use onsale_core::hold::Hold;
-use onsale_core::ids::{HoldId, OrderId, PartnerId, SeatRef};
+use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId, SeatRef};
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
 use onsale_domain::command::{Command, Service};
@@ -32,8 +32,8 @@ use onsale_domain::orders::till::{Method, Tender};
 use onsale_domain::sale::HoldLookup;
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::ticket_seat_name;
-use onsale_money::{refunds, till};
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 
 use crate::BoxOfficeAdmin;
 use crate::order_products::stops_of;
@@ -84,8 +84,7 @@ impl BoxOfficeAdmin {
             && !caller.role.may(onsale_auth::role::Right::Refund)
             && self.node.read(&replica, |sale, _| sale.sells_gift_cards()).await?
         {
-            let reason = onsale_units::message!("sell.free_gift_card");
-            return Err(Problem::new(Reason::Forbidden, reason).into());
+            return Err(Problem::new(Reason::Forbidden, message!("sell.free_gift_card")).into());
         }
         if self.node.agent_of(caller).is_some()
             && (member.is_some() || self.node.read(&replica, |sale, _| sale.sells_gift_cards()).await?)
@@ -106,7 +105,7 @@ impl BoxOfficeAdmin {
         self.node.add_house_box_office(caller).await?;
         let map = self.node.seat_names(&replica).await?;
 
-        self.customers.attach_counter_member(caller, event_id, (hold, replaces), member).await?;
+        self.customers.attach_counter_member(caller, event_id, hold, replaces, member).await?;
 
         // Only the counter command can take house seats, give free tickets, sell without a waiting-room pass or to a
         // latecomer, or change an existing hold. An ordinary `PlaceHold` serves all other carts.
@@ -137,8 +136,7 @@ impl BoxOfficeAdmin {
                 HoldLookup::Gone(reason) => Err(reason),
             }
         });
-        let held = held.await.map_err(retry_with_same_key(key))?;
-        Ok(held.map_err(Problem::rejected)?.cart(&map))
+        Ok(held.await.map_err(retry_with_same_key(key))?.map_err(Problem::rejected)?.cart(&map))
     }
 
     /// Turns a hold into a paid order, and returns its tickets for printing.
@@ -205,7 +203,7 @@ impl BoxOfficeAdmin {
 
         let mut set_answers = None;
         if !answers.is_empty() {
-            let command = crate::answers::command(&self.node, event_id, (order, partner), &answers);
+            let command = crate::answers::command(&self.node, event_id, order, partner, &answers);
             match Box::pin(command).await {
                 Ok(command) => set_answers = Some(command),
                 // A retry must report its sale, even if the questions have changed since.
@@ -217,12 +215,10 @@ impl BoxOfficeAdmin {
 
         if let Some((organiser, card)) = gift_card {
             let reserve = Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max: credit };
-            Box::pin(self.node.command_as(seller(caller), event_id, key, reserve.into())).await?;
+            self.node.command_as(seller(caller), event_id, key, reserve.into()).await?;
         }
-        let tender = Tender {
-            tendered: tendered.unwrap_or(0),
-            ..till::current_tender(&self.money, caller, event_id, method).await
-        };
+        let tender =
+            Tender { tendered: tendered.unwrap_or(0), ..self.money.current_tender(caller, event_id, method).await };
         let sell = Service::SellAtCounter { hold, order, payment, contact, tender, voucher };
         self.node.command_as(seller(caller), event_id, key, sell.into()).await?;
         if let Some(command) = set_answers {
@@ -233,8 +229,7 @@ impl BoxOfficeAdmin {
                 result => drop(result.map_err(retry_unless_gone(key))?),
             }
         }
-        let printed = self.print_order(event_id, key, order).await;
-        Ok(printed.map_err(retry_unless_gone(key))?)
+        Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?)
     }
 
     async fn get_voucher_balance(
@@ -243,45 +238,31 @@ impl BoxOfficeAdmin {
         GetVoucherBalance { event_id, body: VoucherCode { code } }: GetVoucherBalance,
     ) -> Answer<VoucherBalance> {
         let gift_card = self.money.gift_card_for(event_id, &code).await?;
-        self.node
-            .query(event_id, move |sale, _| VoucherBalance {
-                balance: match &gift_card {
-                    Some((_, card)) => card_balance(sale, event_id, card, None),
-                    None => sale.spendable(onsale_api::voucher::key_in(sale, &code)),
-                },
-            })
-            .await
+        let read = self.node.query(event_id, move |sale, _| VoucherBalance {
+            balance: match &gift_card {
+                Some((_, card)) => card_balance(sale, event_id, card, None),
+                None => sale.spendable(onsale_api::voucher::key_in(sale, &code)),
+            },
+        });
+        read.await
     }
 
     /// Releases a hold on behalf of the partner that placed it.
-    async fn release_hold(
-        &self,
-        call: &Call,
-        ReleaseHold { event_id, hold_id: hold }: ReleaseHold,
-    ) -> Answer<responses::Applied> {
+    async fn release_hold(&self, call: &Call, ReleaseHold { event_id, hold_id: hold }: ReleaseHold) -> Answer<Applied> {
         let held = self.node.leading_replica(event_id)?.hold(hold).await;
         let partner = match held.map_err(|failure| self.node.read_failed(failure))? {
             HoldLookup::Held(held) => (held.partner, held.channel),
-            HoldLookup::Ordered(_) => {
-                return Err(Problem::rejected(Rejection::HoldConfirmed).into());
-            }
+            HoldLookup::Ordered(_) => return Err(Problem::rejected(Rejection::HoldConfirmed).into()),
             // This may be a retry. The sale stores the first answer under the partner's ID.
-            HoldLookup::Gone(reason) => {
-                let partner = self.placed_by(hold).await;
-                partner.ok_or_else(|| Problem::rejected(reason))?
-            }
+            HoldLookup::Gone(reason) => self.placed_by(hold).await.ok_or_else(|| Problem::rejected(reason))?,
         };
         let release = Command::ReleaseHold { hold };
         let released = self.node.command_as(partner, event_id, call.key, release).await?;
         Ok(self.node.with_places(released).await)
     }
 
-    async fn cancel_order(
-        &self,
-        call: &Call,
-        CancelOrder { event_id, order_id }: CancelOrder,
-    ) -> Answer<responses::Applied> {
-        refunds::counter::cancel(&self.money, &call.caller, event_id, call.key, order_id).await
+    async fn cancel_order(&self, call: &Call, CancelOrder { event_id, order_id }: CancelOrder) -> Answer<Applied> {
+        self.money.void_or_cancel(&call.caller, event_id, call.key, order_id).await
     }
 }
 
@@ -292,11 +273,11 @@ pub(crate) async fn is_in_house(node: &LocalNode, caller: &Caller, event_id: u64
 }
 
 pub(crate) fn in_house_only_error() -> Refusal {
-    Problem::new(Reason::Forbidden, onsale_units::message!("sell.outside")).into()
+    Problem::new(Reason::Forbidden, message!("sell.outside")).into()
 }
 
 pub fn not_for_agents() -> Problem {
-    Problem::new(Reason::Forbidden, onsale_units::message!("agents.forbidden"))
+    Problem::new(Reason::Forbidden, message!("agents.forbidden"))
 }
 
 pub(crate) fn check_printable(sale: &Sale, seller: PartnerId) -> Result<(), Problem> {
@@ -323,8 +304,7 @@ pub(crate) fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
     let mut scratch = Scratch::default();
     let command = record::decode(hold, &mut scratch).map(|request| request.command);
     let Ok(Command::PlaceHold(hold)) = command else {
-        let reason = "the hold could not be encoded";
-        return Err(internal(reason));
+        return Err(internal("the hold could not be encoded"));
     };
     Ok(CounterCart {
         lines: hold.lines.to_vec(),
@@ -338,9 +318,7 @@ pub(crate) fn decode_cart(hold: &[u8]) -> Result<CounterCart, Problem> {
 /// Refuses group-buying tickets that would never admit anyone.
 fn check_group(sale: &Sale, hold: &Hold) -> Result<(), Problem> {
     match sale.group_in_cart(hold) {
-        Some((people, needed)) if people < needed => {
-            Err(Problem::bad_request(onsale_units::message!("sell.group", needed)))
-        }
+        Some((people, needed)) if people < needed => Err(Problem::bad_request(message!("sell.group", needed))),
         _ => Ok(()),
     }
 }
@@ -352,14 +330,13 @@ fn card_balance(
     card: &onsale_domain::money::gift_cards::CardView,
     hold: Option<HoldId>,
 ) -> i64 {
-    let balance = card.spendable(sale, onsale_core::ids::SaleId(event_id), hold);
+    let balance = card.spendable(sale, SaleId(event_id), hold);
     balance - balance % sale.price_step(None).max(1)
 }
 
 pub(crate) fn check_amounts(total: i64, expected: Option<i64>, tendered: Option<i64>) -> Result<(), Problem> {
     if expected.is_some_and(|expected| expected != total) {
-        let reason = onsale_units::message!("sell.changed");
-        return Err(Problem::new(Reason::Conflict, reason));
+        return Err(Problem::new(Reason::Conflict, message!("sell.changed")));
     }
     if tendered.is_some_and(|tendered| tendered < total) {
         return Err(Problem::bad_request(format!(
@@ -398,8 +375,7 @@ impl HoldView {
 
     /// Returns the promo codes that the hold's price depends on.
     pub(crate) fn codes(&self) -> Vec<String> {
-        let entered = self.priced.iter().flat_map(|it| it.price.codes.all());
-        let counted = entered.filter(|code| code.is_counted());
+        let counted = self.priced.iter().flat_map(|it| it.price.codes.all()).filter(|code| code.is_counted());
         let mut codes = Vec::from_iter(counted.map(|code| code.code.clone()));
         codes.sort_unstable();
         codes.dedup();

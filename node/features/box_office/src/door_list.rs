@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
@@ -23,6 +23,7 @@ use onsale_engine::privacy::Decryptor;
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_proto::channel::v1::SeatMap;
 use onsale_tickets::bundle::Listed;
+use onsale_units::lock;
 
 use crate::BoxOfficeAdmin;
 use crate::answers::EncryptedForDoor;
@@ -60,8 +61,7 @@ impl BoxOfficeAdmin {
         for chunk in changed.chunks(ORDERS_PER_READ) {
             let indexes: Vec<u32> = chunk.iter().map(|(_, index)| *index).collect();
             let read = self.node.read(&replica, move |sale, _| {
-                let orders = indexes.iter().map(|index| RawOrder::read(sale, *index));
-                orders.collect::<Vec<_>>()
+                indexes.iter().map(|index| RawOrder::read(sale, *index)).collect::<Vec<_>>()
             });
             let encrypted = read.await?;
             for (order, (revision, index)) in encrypted.into_iter().zip(chunk) {
@@ -103,7 +103,7 @@ pub(crate) struct DoorLists(Mutex<VecDeque<(u64, SharedRevisions)>>);
 
 impl DoorLists {
     fn revisions(&self, event_id: u64, epoch: u128) -> SharedRevisions {
-        let mut events = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut events = lock(&self.0);
         let position = events.iter().position(|(id, _)| *id == event_id);
         let revisions = match position.and_then(|at| events.remove(at)) {
             Some((_, revisions)) => revisions,
@@ -150,8 +150,7 @@ impl Revisions {
         for first in (0..count).step_by(ORDERS_PER_READ) {
             let digests = node.read(replica, move |sale, _| {
                 let indexes = (first..count).take(ORDERS_PER_READ);
-                let digests = indexes.map(|index| RawOrder::read(sale, index).digest());
-                digests.collect::<Vec<_>>()
+                indexes.map(|index| RawOrder::read(sale, index).digest()).collect::<Vec<_>>()
             });
             for (index, digest) in (first..).zip(digests.await?) {
                 self.observe(index, digest);
@@ -192,8 +191,7 @@ impl Revisions {
 
     /// Returns the last revision that the phone received. A cursor of another epoch gives 0, so everything is sent.
     fn parse_cursor(&self, cursor: &str) -> u64 {
-        let revision = cursor.strip_prefix(&format!("{:x}-", self.epoch));
-        revision.and_then(|text| text.parse().ok()).unwrap_or(0)
+        cursor.strip_prefix(&format!("{:x}-", self.epoch)).and_then(|text| text.parse().ok()).unwrap_or(0)
     }
 }
 
@@ -218,9 +216,7 @@ struct RawTicket {
 
 impl RawOrder {
     fn read(sale: &Sale, index: u32) -> RawOrder {
-        let Some(id) = sale.nth_order(index) else {
-            return RawOrder::default();
-        };
+        let Some(id) = sale.nth_order(index) else { return RawOrder::default() };
         let valid = sale.tickets(id).unwrap_or_default();
         let issued = sale.issued_ticket_count(id);
         // Collect the imported barcodes (0 means none) of the tickets that are no longer valid.

@@ -27,8 +27,8 @@ use onsale_engine::routing::Router as _;
 use onsale_engine::seat_names::ticket_seat_name;
 use onsale_tickets::bundle::Listed;
 use onsale_tickets::{EventKey, NAME_MATCHES_MAX, TicketId, Verdict};
-use onsale_units::text;
 use onsale_units::text::{Search, person};
+use onsale_units::{message, text};
 
 use crate::BoxOfficeAdmin;
 
@@ -49,8 +49,7 @@ impl BoxOfficeAdmin {
         SearchAtDoor { event_id, body: DoorSearch { q: query } }: SearchAtDoor,
     ) -> Answer<DoorMatches> {
         if query.len() > QUERY_BYTES_MAX {
-            let reason = onsale_units::message!("input.bytes", "1,000").prefixed("q");
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(message!("input.bytes", "1,000").prefixed("q")).into());
         }
         let (replica, matcher) = (self.node.fresh_replica(event_id).await?, Search::new(&query));
         let query_words = text::words(&query);
@@ -80,6 +79,48 @@ impl BoxOfficeAdmin {
         }
         describe(&self.node, &replica, found).await
     }
+
+    /// Checks a ticket in. A full name that matches no holder may be a buyer's, and then selects that order's next
+    /// ticket.
+    pub(crate) async fn redeem_at_door(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        mut request: Redeem,
+    ) -> Answer<Verdict> {
+        let verdict = self.redeem(event_id, key, request.clone()).await?;
+        let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
+        if is_unknown && let Some(card) = self.customers.redeem_card(event_id, key, &request).await? {
+            return Ok(card);
+        }
+        // Search the buyers only if a name was typed and it identified no ticket. Any other verdict stands.
+        let Some(typed) = request.name.take().filter(|_| is_unknown) else { return Ok(verdict) };
+        let replica = self.node.replica(event_id)?;
+        let found = find_by_name(&self.node, &replica, move |name: &str| {
+            person::same(&typed, name).then_some(Rank::WholeWords)
+        })
+        .await?;
+        // Unnamed tickets of one order are interchangeable. Otherwise the staff must choose among the matches.
+        let interchangeable =
+            found.iter().all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
+        let DoorMatches { tickets, has_more } = describe(&self.node, &replica, found).await?;
+        if has_more || (tickets.len() > 1 && !interchangeable) {
+            let numbers = Vec::from_iter(tickets.iter().take(NAME_MATCHES_MAX).map(|ticket| ticket.number.as_str()));
+            let advice = message!("gate.several", numbers.join(", "));
+            return Ok(Verdict::refusal(Reason::Ambiguous, advice));
+        }
+        // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is
+        // outside for an entry, or inside for an exit, and then the least used. In the key, `false` sorts first.
+        let scan_id = request.scan_id_or(key);
+        let next = tickets.into_iter().min_by_key(|ticket| {
+            let is_new = ticket.scans.iter().all(|scan| scan.scan_id != scan_id);
+            let is_inside = ticket.scans.last().is_some_and(|scan| !scan.exit);
+            (is_new, is_inside != request.exit, ticket.scans.len())
+        });
+        let Some(next) = next else { return Ok(verdict) };
+        request.number = Some(next.number);
+        self.redeem(event_id, key, request).await
+    }
 }
 
 /// A ticket with the names of its holder and buyer, either encrypted or as text.
@@ -93,8 +134,7 @@ type Encrypted = NamedTicket<Option<Arc<Envelope>>>;
 
 /// Attaches the encrypted names. A transferred ticket no longer belongs to the buyer, so it omits the buyer's name.
 fn with_names(sale: &Sale, ticket: Ticket) -> Encrypted {
-    let record = sale.ticket_record(ticket.number);
-    let is_transferred = record.is_some_and(|it| it.is_given);
+    let is_transferred = sale.ticket_record(ticket.number).is_some_and(|it| it.is_given);
     let buyer = sale.contact(ticket.order).filter(|_| !is_transferred);
     NamedTicket { ticket, holder: sale.holder(ticket.number).cloned(), buyer: buyer.cloned() }
 }
@@ -234,49 +274,4 @@ fn find_exact(sale: &Sale, event_id: u64, text: &str, now_ms: u64) -> Option<Tic
             sale.ticket(TicketId::find(sale, event_id, text).or(linked)?).ok()
         }
     }
-}
-
-/// Checks a ticket in. A full name that matches no holder may be a buyer's, and then selects that order's next ticket.
-pub(crate) async fn redeem(
-    admin: &BoxOfficeAdmin,
-    event_id: u64,
-    key: IdempotencyKey,
-    mut request: Redeem,
-) -> Answer<Verdict> {
-    let verdict = admin.redeem(event_id, key, request.clone()).await?;
-    let is_unknown = verdict.reason == Reason::Invalid.name() && verdict.ticket.is_empty();
-    if is_unknown && let Some(card) = admin.customers.redeem_card(event_id, key, &request).await? {
-        return Ok(card);
-    }
-    // Search the buyers only if a name was typed and it identified no ticket. Any other verdict stands.
-    let Some(typed) = request.name.take().filter(|_| is_unknown) else {
-        return Ok(verdict);
-    };
-    let replica = admin.node.replica(event_id)?;
-    let found =
-        find_by_name(&admin.node, &replica, move |name: &str| person::same(&typed, name).then_some(Rank::WholeWords))
-            .await?;
-    // Unnamed tickets of one order are interchangeable. Otherwise the staff must choose among the matches.
-    let interchangeable =
-        found.iter().all(|named| named.holder.is_empty() && named.ticket.order == found[0].ticket.order);
-    let DoorMatches { tickets, has_more } = describe(&admin.node, &replica, found).await?;
-    if has_more || (tickets.len() > 1 && !interchangeable) {
-        let shown = tickets.iter().take(NAME_MATCHES_MAX);
-        let numbers = Vec::from_iter(shown.map(|ticket| ticket.number.as_str()));
-        let advice = onsale_units::message!("gate.several", numbers.join(", "));
-        return Ok(Verdict::refusal(Reason::Ambiguous, advice));
-    }
-    // Prefer the ticket that already has this scan, so that a retry picks the same one. Then prefer one that is outside
-    // for an entry, or inside for an exit, and then the least used. In the key, `false` sorts first.
-    let scan_id = request.scan_id_or(key);
-    let next = tickets.into_iter().min_by_key(|ticket| {
-        let is_new = ticket.scans.iter().all(|scan| scan.scan_id != scan_id);
-        let is_inside = ticket.scans.last().is_some_and(|scan| !scan.exit);
-        (is_new, is_inside != request.exit, ticket.scans.len())
-    });
-    let Some(next) = next else {
-        return Ok(verdict);
-    };
-    request.number = Some(next.number);
-    admin.redeem(event_id, key, request).await
 }

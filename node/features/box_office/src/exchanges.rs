@@ -27,10 +27,10 @@ use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::exchanges::between_events::Exchange;
 use onsale_domain::exchanges::between_events::queries::GetCost;
-use onsale_domain::exchanges::{Rebooking, TradeIn};
+use onsale_domain::exchanges::{Rebooking, TradeIn, make_deal};
 use onsale_domain::orders::vault::Envelope;
 use onsale_domain::protocol::Status;
-use onsale_money::refunds::counter::{check_override, reword, tender};
+use onsale_money::refunds::counter::{check_override, reword};
 use onsale_money::refunds::notes;
 use onsale_units::message;
 
@@ -55,7 +55,7 @@ impl BoxOfficeAdmin {
         QuoteExchange { event_id, order_id: order, body: request }: QuoteExchange,
     ) -> Answer<CounterQuote> {
         let caller = &call.caller;
-        let command = to_command(self, &request, caller, event_id, order, call.key).await?;
+        let command = self.exchange_command(&request, caller, event_id, order, call.key).await?;
         let (mut new_count, mut total) = (None, None);
         if let Some(other) = &request.other_event {
             new_count = cart_size(&self.node, caller, other).await;
@@ -64,7 +64,7 @@ impl BoxOfficeAdmin {
         let map = self.node.seat_names(&self.node.leading_replica(event_id)?).await?;
         let quote = self.node.query(event_id, move |sale, now_ms| {
             let quote = match total {
-                Some(total) => sale.quote_trade_in((order, &command.places), total, command.is_overridden, now_ms),
+                Some(total) => sale.quote_trade_in(order, &command.places, total, command.is_overridden, now_ms),
                 None => sale.quote_counter_exchange(&command, now_ms),
             }?;
             // A rebooking must replace the old tickets one for one.
@@ -91,12 +91,12 @@ impl BoxOfficeAdmin {
     ) -> Answer<Exchanged> {
         let (caller, key) = (&call.caller, call.key);
         check_override(caller, request.override_policy, &request.reason)?;
-        let mut command = to_command(self, &request, caller, event_id, order, key).await?;
+        let mut command = self.exchange_command(&request, caller, event_id, order, key).await?;
         command.note = notes::encrypt(&self.node, event_id, &request.reason).await?;
         self.node.add_house_box_office(caller).await?;
         let map = self.node.seat_names(&self.node.leading_replica(event_id)?).await?;
         let result = match &request.other_event {
-            Some(other) => rebook(self, caller, event_id, other, command).await,
+            Some(other) => self.rebook(caller, event_id, other, command).await,
             None => {
                 let exchange = Service::ExchangeAtCounter { ask: Box::new(command) };
                 self.node.command_as(seller(caller), event_id, key, exchange.into()).await.map(|_| event_id)
@@ -108,6 +108,131 @@ impl BoxOfficeAdmin {
             Err(redirect) => Err(redirect),
         }
     }
+
+    /// Returns the command without its note. An exchange for another event uses all of it but the seats.
+    async fn exchange_command(
+        &self,
+        request: &CounterExchange,
+        caller: &Caller,
+        event_id: u64,
+        order: OrderId,
+        key: IdempotencyKey,
+    ) -> Answer<make_deal::CounterExchange> {
+        let node = &self.node;
+        check(request, node, caller, event_id)?;
+        let counts = request.seats.iter().map(|span| u64::from(span.count.max(1)));
+        if counts.sum::<u64>() > TICKETS_MAX as u64 {
+            return Err(Problem::bad_request(format!("seats: must list at most {TICKETS_MAX} places")).into());
+        }
+        let payment = node.query(event_id, move |sale, _| payment_reference(sale, order)).await?;
+        // Only the venue's own staff may hand out house seats, which are kept off public sale.
+        let takes_house_seats = is_in_house(node, caller, event_id).await?;
+        let seats = request.seats.iter().map(|span| SeatRun {
+            section: span.section,
+            count: span.count as u16,
+            first: span.seat,
+        });
+        let mut seats = Vec::from_iter(seats);
+        if request.first_places {
+            let trip = request.trip.clone();
+            let all = node.query(event_id, move |sale, _| complete_places(sale, &seats, trip));
+            seats = all.await?.ok_or_else(|| Problem::rejected(Rejection::TripInvalid))?;
+        }
+        Ok(make_deal::CounterExchange {
+            order,
+            places: requests::ticket_indexes("places", &request.places)?,
+            new_order: OrderId(key.0),
+            seats,
+            takes_house_seats,
+            is_overridden: request.override_policy,
+            difference: request.difference,
+            payment,
+            note: None,
+            tender: self.money.refund_tender(caller, event_id, request.method).await,
+        })
+    }
+
+    /// Exchanges tickets for those of another event, and returns that event's ID.
+    async fn rebook(
+        &self,
+        caller: &Caller,
+        event_id: u64,
+        other: &OtherEvent,
+        command: make_deal::CounterExchange,
+    ) -> Answer<u64> {
+        let (order, new_order) = (command.order, command.new_order);
+        let key = IdempotencyKey(new_order.0);
+        // If this is a retry, `begin_rebooking` fails, and the earlier attempt has the outcome.
+        let begun = self.begin_rebooking(caller, event_id, other, command).await;
+        for _ in 0..POLLS_MAX {
+            let read = self.node.query(event_id, move |sale, _| {
+                (sale.exchange_transaction(order, new_order).cloned(), sale.rebooked(order, new_order))
+            });
+            let (transaction, decision) = read.await.map_err(retry_with_same_key(key))?;
+            let Some(transaction) = transaction else {
+                // Only an exchange that was made without a transaction has a decision instead.
+                return match decision {
+                    Some(decision) if decision.reversal.is_some() => Ok(decision.event.0),
+                    Some(_) => Err(not_exchanged(true)),
+                    None => begun.and_then(|()| Err(retry_with_same_key(key)(()).into())),
+                };
+            };
+            // Wait for the new event too, so that the clerk finds the new order there, or has the cart back.
+            match (transaction.status, &transaction.plan.participants[..]) {
+                _ if !transaction.waiting.is_empty() => tokio::time::sleep(POLL_INTERVAL).await,
+                (Status::Committed, [new_event]) => return Ok(new_event.0),
+                (Status::Aborted { refusal } | Status::Reversed { refusal }, _) => {
+                    return Err(not_exchanged(refusal.event.0 == event_id));
+                }
+                _ => break,
+            }
+        }
+        Err(retry_with_same_key(key)(()).into())
+    }
+
+    /// Stages the exchange in the new event, and begins the transaction in the old one.
+    async fn begin_rebooking(
+        &self,
+        caller: &Caller,
+        event_id: u64,
+        other: &OtherEvent,
+        command: make_deal::CounterExchange,
+    ) -> Answer<()> {
+        let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
+        let payment = command.payment.clone();
+        let (old_event, new_event) = (SaleId(event_id), SaleId(other.event_id));
+        let cost = cart_cost(&self.node, caller, event_id, other, &command).await?;
+        let read = self.node.query(event_id, move |sale, now_ms| {
+            let owner = sale.order(command.order).ok_or(Rejection::UnknownOrder)?.partner;
+            let answers = sale.answers_for_exchange(command.order, &command.places);
+            prepare_rebooking(sale, old_event, new_event, cost, command, now_ms).map(|it| (it, owner, answers))
+        });
+        let ((currency, mut rebooking), owner, mut answers) = read.await?.map_err(Problem::rejected)?;
+        let price = Money::new(&currency, other.total);
+        if rebooking.holders.len() > REBOOKED_MAX {
+            return Err(Problem::bad_request(message!("refund.many", REBOOKED_MAX)).into());
+        }
+        // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
+        for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
+            *envelope = self.reseal(envelope, old_event, new_event, owner)?;
+        }
+        let (key, seller) = (IdempotencyKey(rebooking.trade_in.new_order.0), seller(caller));
+        let holders = rebooking.holders.iter().map(|it| it.1.clone());
+        let exchange = Box::new(Exchange::new(&rebooking, hold, seller.0, price, payment));
+        let stage = Service::StageExchange {
+            exchange: exchange.clone(),
+            contact: rebooking.contact.clone(),
+            holders: holders.chain(answers).collect(),
+        };
+        let staged = self.node.command_as(seller, other.event_id, key, stage.into());
+        // Without seats, the new order exists already, and the old event has the outcome or soon will.
+        if staged.await?.seats.seats() > 0 {
+            let note = rebooking.trade_in.note;
+            let begin = Service::BeginExchange { exchange, note }.into();
+            self.node.command_as(seller, event_id, key, begin).await?;
+        }
+        Ok(())
+    }
 }
 
 fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id: u64) -> Result<(), Problem> {
@@ -118,9 +243,7 @@ fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id:
     if request.trip.is_some() && !request.first_places {
         return Err(Problem::bad_request("trip: applies only with first_places"));
     }
-    let Some(other) = &request.other_event else {
-        return Ok(());
-    };
+    let Some(other) = &request.other_event else { return Ok(()) };
     let old = node.event_entry(event_id)?;
     let new = node.event_entry(other.event_id)?;
     let reason = if !caller.can_access(&new.organiser) {
@@ -139,52 +262,9 @@ fn check(request: &CounterExchange, node: &LocalNode, caller: &Caller, event_id:
     Err(Problem::bad_request(format!("other_event: {reason}")))
 }
 
-/// Returns the command without its note. An exchange for another event uses all of it but the seats.
-async fn to_command(
-    admin: &BoxOfficeAdmin,
-    request: &CounterExchange,
-    caller: &Caller,
-    event_id: u64,
-    order: OrderId,
-    key: IdempotencyKey,
-) -> Answer<onsale_domain::exchanges::make_deal::CounterExchange> {
-    let node = &admin.node;
-    check(request, node, caller, event_id)?;
-    let counts = request.seats.iter().map(|span| u64::from(span.count.max(1)));
-    if counts.sum::<u64>() > TICKETS_MAX as u64 {
-        let reason = format!("seats: must list at most {TICKETS_MAX} places");
-        return Err(Problem::bad_request(reason).into());
-    }
-    let payment = node.query(event_id, move |sale, _| payment_reference(sale, order)).await?;
-    // Only the venue's own staff may hand out house seats, which are kept off public sale.
-    let takes_house_seats = is_in_house(node, caller, event_id).await?;
-    let seats =
-        request.seats.iter().map(|span| SeatRun { section: span.section, count: span.count as u16, first: span.seat });
-    let mut seats = Vec::from_iter(seats);
-    if request.first_places {
-        let trip = request.trip.clone();
-        let all = node.query(event_id, move |sale, _| complete_places(sale, &seats, trip));
-        seats = all.await?.ok_or_else(|| Problem::rejected(Rejection::TripInvalid))?;
-    }
-    Ok(onsale_domain::exchanges::make_deal::CounterExchange {
-        order,
-        places: requests::ticket_indexes("places", &request.places)?,
-        new_order: OrderId(key.0),
-        seats,
-        takes_house_seats,
-        is_overridden: request.override_policy,
-        difference: request.difference,
-        payment,
-        note: None,
-        tender: tender(&admin.money, caller, event_id, request.method).await,
-    })
-}
-
 /// Returns all places of the tickets with these first places, or `None` if the event has no such trip.
 fn complete_places(sale: &Sale, heads: &[SeatRun], trip: Option<CounterTrip>) -> Option<Vec<SeatRun>> {
-    let Some(CounterTrip { from, to }) = trip else {
-        return Some(sale.complete_places(heads, None));
-    };
+    let Some(CounterTrip { from, to }) = trip else { return Some(sale.complete_places(heads, None)) };
     let stops = (ShortString::new(&from)?, ShortString::new(&to)?);
     let trip = sale.inventory().line.as_ref()?.trip(&stops)?;
     Some(sale.complete_places(heads, Some(trip)))
@@ -217,7 +297,7 @@ async fn cart_cost(
     caller: &Caller,
     event_id: u64,
     other: &OtherEvent,
-    command: &onsale_domain::exchanges::make_deal::CounterExchange,
+    command: &make_deal::CounterExchange,
 ) -> Answer<i64> {
     let (order, places) = (command.order, command.places.clone());
     let basis = node.query(event_id, move |sale, _| sale.exchange_basis(order, &places));
@@ -228,46 +308,7 @@ async fn cart_cost(
     let query = GetCost { hold, partner, basis };
     let cart = onsale_engine::exchanges::read(&**node.router(), SaleId(other.event_id), query).await;
     let cart = cart.map_err(|failure| Problem::failed(failure, 0))?;
-    let cart = cart.ok().filter(|it| it.price.amount == other.total);
-    Ok(cart.map_or(other.total, |it| it.cost))
-}
-
-/// Exchanges tickets for those of another event, and returns that event's ID.
-async fn rebook(
-    admin: &BoxOfficeAdmin,
-    caller: &Caller,
-    event_id: u64,
-    other: &OtherEvent,
-    command: onsale_domain::exchanges::make_deal::CounterExchange,
-) -> Answer<u64> {
-    let (order, new_order) = (command.order, command.new_order);
-    let key = IdempotencyKey(new_order.0);
-    // If this is a retry, `begin` fails, and the earlier attempt has the outcome.
-    let begun = begin(admin, caller, event_id, other, command).await;
-    for _ in 0..POLLS_MAX {
-        let read = admin.node.query(event_id, move |sale, _| {
-            (sale.exchange_transaction(order, new_order).cloned(), sale.rebooked(order, new_order))
-        });
-        let (transaction, decision) = read.await.map_err(retry_with_same_key(key))?;
-        let Some(transaction) = transaction else {
-            // Only an exchange that was made without a transaction has a decision instead.
-            return match decision {
-                Some(decision) if decision.reversal.is_some() => Ok(decision.event.0),
-                Some(_) => Err(not_exchanged(true)),
-                None => begun.and_then(|()| Err(retry_with_same_key(key)(()).into())),
-            };
-        };
-        // Wait for the new event too, so that the clerk finds the new order there, or has the cart back.
-        match (transaction.status, &transaction.plan.participants[..]) {
-            _ if !transaction.waiting.is_empty() => tokio::time::sleep(POLL_INTERVAL).await,
-            (Status::Committed, [new_event]) => return Ok(new_event.0),
-            (Status::Aborted { refusal } | Status::Reversed { refusal }, _) => {
-                return Err(not_exchanged(refusal.event.0 == event_id));
-            }
-            _ => break,
-        }
-    }
-    Err(retry_with_same_key(key)(()).into())
+    Ok(cart.ok().filter(|it| it.price.amount == other.total).map_or(other.total, |it| it.cost))
 }
 
 fn not_exchanged(has_old_event_refused: bool) -> Refusal {
@@ -275,80 +316,25 @@ fn not_exchanged(has_old_event_refused: bool) -> Refusal {
     Problem::new(Reason::Conflict, reason).into()
 }
 
-/// Stages the exchange in the new event, and begins the transaction in the old one.
-async fn begin(
-    admin: &BoxOfficeAdmin,
-    caller: &Caller,
-    event_id: u64,
-    other: &OtherEvent,
-    command: onsale_domain::exchanges::make_deal::CounterExchange,
-) -> Answer<()> {
-    let hold = HoldId(requests::id("hold_id", &other.hold_id)?);
-    let payment = command.payment.clone();
-    let events = (event_id, other.event_id);
-    let cost = cart_cost(&admin.node, caller, event_id, other, &command).await?;
-    let read = admin.node.query(event_id, move |sale, now_ms| {
-        let owner = sale.order(command.order).ok_or(Rejection::UnknownOrder)?.partner;
-        let answers = sale.answers_for_exchange(command.order, &command.places);
-        prepare_rebooking(sale, events, cost, command, now_ms).map(|it| (it, owner, answers))
-    });
-    let ((currency, mut rebooking), owner, mut answers) = read.await?.map_err(Problem::rejected)?;
-    let price = Money::new(&currency, other.total);
-    if rebooking.holders.len() > REBOOKED_MAX {
-        let reason = message!("refund.many", REBOOKED_MAX);
-        return Err(Problem::bad_request(reason).into());
-    }
-    // The buyer's and holders' details are encrypted for the old event, so encrypt them again for the new one.
-    for envelope in personal_data(&mut rebooking).chain(answers.iter_mut().flatten()) {
-        *envelope = admin.reseal(envelope, events, owner)?;
-    }
-    let (key, seller) = (IdempotencyKey(rebooking.trade_in.new_order.0), seller(caller));
-    let holders = rebooking.holders.iter().map(|it| it.1.clone());
-    let exchange = Box::new(Exchange::new(&rebooking, hold, seller.0, price, payment));
-    let stage = Service::StageExchange {
-        exchange: exchange.clone(),
-        contact: rebooking.contact.clone(),
-        holders: holders.chain(answers).collect(),
-    };
-    let staged = admin.node.command_as(seller, other.event_id, key, stage.into());
-    // Without seats, the new order exists already, and the old event has the outcome or soon will.
-    if staged.await?.seats.seats() > 0 {
-        let note = rebooking.trade_in.note;
-        let begin = Service::BeginExchange { exchange, note }.into();
-        admin.node.command_as(seller, event_id, key, begin).await?;
-    }
-    Ok(())
-}
-
 fn personal_data(rebooking: &mut Rebooking) -> impl Iterator<Item = &mut Arc<Envelope>> {
-    let holders = rebooking.holders.iter_mut();
-    let holders = holders.filter_map(|(_, holder)| holder.as_mut());
-    holders.chain(&mut rebooking.contact)
+    rebooking.holders.iter_mut().filter_map(|(_, holder)| holder.as_mut()).chain(&mut rebooking.contact)
 }
 
 /// Returns the old event's currency and the trade-in. The personal data is still encrypted for that event.
 fn prepare_rebooking(
     sale: &Sale,
-    (old_event, new_event): (u64, u64),
+    old_event: SaleId,
+    new_event: SaleId,
     total: i64,
-    command: onsale_domain::exchanges::make_deal::CounterExchange,
+    command: make_deal::CounterExchange,
     now_ms: u64,
 ) -> Result<(String, Rebooking), Rejection> {
-    let onsale_domain::exchanges::make_deal::CounterExchange {
-        order,
-        places,
-        new_order,
-        is_overridden,
-        difference,
-        note,
-        tender,
-        ..
-    } = command;
+    let make_deal::CounterExchange { order, places, new_order, is_overridden, difference, note, tender, .. } = command;
     // The new order's ID is the idempotency key. If it were reused, one accepted trade-in would pay for two orders.
     if sale.rebooked(order, new_order).is_some() || sale.exchange_transaction(order, new_order).is_some() {
         return Err(Rejection::OrderIdInUse);
     }
-    let quote = sale.quote_trade_in((order, &places), total, is_overridden, now_ms)?;
+    let quote = sale.quote_trade_in(order, &places, total, is_overridden, now_ms)?;
     quote.check(difference)?;
     let mut tickets = sale.tickets(order)?;
     tickets.retain(|ticket| places.is_empty() || places.contains(&ticket.number.place));
@@ -359,7 +345,7 @@ fn prepare_rebooking(
     let trade_in = TradeIn {
         order,
         places: tickets.iter().map(|ticket| ticket.number.place).collect(),
-        new_event: SaleId(new_event),
+        new_event,
         new_order,
         total,
         credit: quote.credit,
@@ -369,11 +355,7 @@ fn prepare_rebooking(
         tender,
     };
     let currency = sale.price_list().map(|(_, prices)| prices.list.currency.clone()).unwrap_or_default();
-    let rebooking = Rebooking {
-        old_event: SaleId(old_event),
-        trade_in,
-        contact: sale.contact(order).cloned(),
-        holders: holders.collect(),
-    };
+    let rebooking =
+        Rebooking { old_event, trade_in, contact: sale.contact(order).cloned(), holders: holders.collect() };
     Ok((currency, rebooking))
 }

@@ -24,8 +24,8 @@ impl BoxOfficeAdmin {
         call: &Call,
         TransferTicket { event_id, order_id: order, place: TicketIndex(place), body: to }: TransferTicket,
     ) -> Answer<PrintedOrder> {
-        requests::validate_text("holder", &to.holder, true)?;
-        requests::validate_text("email", &to.email, true)?;
+        requests::require_text("holder", &to.holder)?;
+        requests::require_text("email", &to.email)?;
         let stored = self.whole_order(event_id, order).await?;
         let buyer = (self.node.decryptor(event_id).decrypt(stored.contact.as_ref())).map_err(Problem::rejected)?;
         let holder = Person {
@@ -43,8 +43,7 @@ impl BoxOfficeAdmin {
         // The recipient gets the ticket by email, which cannot carry a rotating code.
         let is_rotating_only = stored.tickets.iter().any(|it| it.listed.is_rotating_only);
         if is_rotating_only || !self.message_channels(event_id).await?.has_email() {
-            let reason = onsale_units::message!("order.no_ticket");
-            return Err(Problem::new(Reason::Conflict, reason).permanent().into());
+            return Err(Problem::new(Reason::Conflict, onsale_units::message!("order.no_ticket")).permanent().into());
         }
         let partner = stored.order.partner;
         let send = Service::SendTicket {
@@ -68,7 +67,6 @@ impl BoxOfficeAdmin {
             medium: Some(clean_field("medium", &medium)?),
             by_staff: true,
         };
-        let command = describe.into();
-        self.change_ticket(event_id, call.key, order, command).await
+        self.change_ticket(event_id, call.key, order, describe.into()).await
     }
 }

@@ -57,8 +57,7 @@ impl BoxOfficeAdmin {
             redirect => redirect,
         })?;
         // The seats are now leased, so after a failure the caller must retry with the same key.
-        let stored = self.whole_order(event_id, order).await;
-        let stored = stored.map_err(retry_with_same_key(key))?;
+        let stored = self.whole_order(event_id, order).await.map_err(retry_with_same_key(key))?;
         let ends = self.node.query(event_id, move |sale, _| {
             let until_ms = sale.lease(order).map_or(until_ms, |lease| lease.until_ms);
             (until_ms, sale.sale_ends_ms(order, until_ms))

@@ -47,9 +47,7 @@ impl BoxOfficeAdmin {
         let (text, mut orders) = (search.q.unwrap_or_default(), Vec::new());
         for event in events {
             let event_id = event.sale_id;
-            let Ok(replica) = self.node.replica(event_id) else {
-                continue;
-            };
+            let Ok(replica) = self.node.replica(event_id) else { continue };
             let text = text.trim().to_owned();
             let has_any = move |sale: &Sale, _: u64| !find(sale, scope, "", None).is_empty();
             let has_any = replica.read_or_cached(has_any, |_: &ArchiveSummary| Some(false)).await;
@@ -62,7 +60,7 @@ impl BoxOfficeAdmin {
             let limit = ROWS_MAX - orders.len();
             let read = move |sale: &Sale, _: u64| {
                 let found = find(sale, scope, &text, person.as_ref()).into_iter().take(limit);
-                Vec::from_iter(found.map(|order| row(sale, (event_id, &event.name), order)))
+                Vec::from_iter(found.map(|order| row(sale, event_id, &event.name, order)))
             };
             let rows = self.node.read(&replica, read).await?;
             if !is_masked && rows.iter().any(|(_, contact)| contact.is_some()) {
@@ -98,7 +96,7 @@ fn find(sale: &Sale, scope: Option<OrderScope>, text: &str, person: Option<&Pers
     found
 }
 
-fn row(sale: &Sale, (event_id, event): (u64, &str), order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
+fn row(sale: &Sale, event_id: u64, event: &str, order: OrderId) -> (OpenOrder, Option<Arc<Envelope>>) {
     let payment = sale.payment(order).filter(|it| it.is_processing());
     let row = OpenOrder {
         event_id,

@@ -19,7 +19,7 @@ use onsale_api::operations::box_office::reports::{ListOrders, ListTickets};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::reports::Filter;
 use onsale_api::requests;
-use onsale_api::table::{Provenance, Row, Table};
+use onsale_api::table::{Column, Provenance, Row, Table};
 use onsale_auth::role::Right;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
@@ -137,7 +137,7 @@ impl BoxOfficeAdmin {
         let start = start.unwrap_or((u64::MAX, u32::MAX));
         let mut answers = None;
         if let Some(event_id) = event {
-            let columns = move |sale: &onsale_domain::Sale, _| AnswerColumns::of(sale, list);
+            let columns = move |sale: &Sale, _| AnswerColumns::of(sale, list);
             answers = self.node.read(&self.node.replica(event_id)?, columns).await?;
         }
         let is_masked = !caller.role.may(Right::ReadPersonal);
@@ -170,7 +170,7 @@ impl RemainingRows for OrderScan {
 }
 
 impl OrderScan {
-    fn columns(&self) -> Vec<onsale_api::table::Column> {
+    fn columns(&self) -> Vec<Column> {
         let mut columns = self.list.columns();
         columns.extend(self.answers.iter().flat_map(AnswerColumns::columns));
         columns
@@ -178,8 +178,7 @@ impl OrderScan {
 
     /// Returns the event ID and order number at which the scan resumes, or `None` at its end.
     fn position(&self) -> Option<(u64, u32)> {
-        let current = self.current.as_ref();
-        let current = current.map(|it| (it.event.event_id, it.below));
+        let current = self.current.as_ref().map(|it| (it.event.event_id, it.below));
         current.or(self.events.last().map(|id| (*id, self.first_below(*id))))
     }
 
@@ -222,9 +221,7 @@ impl OrderScan {
             let mut scan = match self.current.take() {
                 Some(scan) => scan,
                 None => {
-                    let Some(event_id) = self.events.pop() else {
-                        break;
-                    };
+                    let Some(event_id) = self.events.pop() else { break };
                     self.refill().await;
                     match self.check_archived(event_id).await {
                         Some(false) if !self.is_one_event => continue,
@@ -310,7 +307,7 @@ impl OrderScan {
         }
         let search = self
             .node
-            .read(&replica, move |sale, now_ms| OrderSearch::new(filter, (event_id, &map), master, sale, now_ms));
+            .read(&replica, move |sale, now_ms| OrderSearch::new(filter, event_id, &map, master, sale, now_ms));
         let search = search.await?;
         Ok(EventScan { replica, below: below.min(event.orders), event, search: Arc::new(search), is_audited: false })
     }

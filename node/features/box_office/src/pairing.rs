@@ -42,7 +42,7 @@ impl BoxOfficeAdmin {
         let (map, now_ms) = (self.node.map(), self.node.now_ms());
         let all = map.keys.values().filter_map(as_pairing);
         let own = all.filter(|(_, access, _)| call.caller.can_access(&access.organiser) && access.until_ms > now_ms);
-        let mut pairings: Vec<Pairing> = own.map(view).collect();
+        let mut pairings: Vec<Pairing> = own.map(|(key_id, access, limits)| view(key_id, access, limits)).collect();
         pairings.sort_by(|a, b| a.name.cmp(&b.name));
         Ok(PairingList { pairings })
     }
@@ -81,7 +81,7 @@ impl BoxOfficeAdmin {
             pairing: Some(Box::new(limits.clone())),
             ..Access::default()
         };
-        let pairing = view((&code.key_id, &access, &limits));
+        let pairing = view(&code.key_id, &access, &limits);
         let put = PutKey {
             key_id: code.key_id,
             salt: code.salt.into(),
@@ -131,6 +131,37 @@ impl BoxOfficeAdmin {
             events,
         })
     }
+
+    /// Extends the pairings that last until a day after an event, so that they do so after its postponement too. One
+    /// that was given an earlier end keeps it. `entry_ends_ms` is the end of the last entry rule on the new date.
+    pub fn extend_pairings<'a>(
+        &'a self,
+        old: &'a SaleEntry,
+        new: &'a SaleEntry,
+        entry_ends_ms: u64,
+    ) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            let covers_ms = (last_time_ms(old) + AFTER_EVENT_MS).max(self.node.now_ms());
+            let until_ms = last_time_ms(new).max(entry_ends_ms) + AFTER_EVENT_MS;
+            let map = self.node.map();
+            for before in map.keys.values() {
+                if let Some((_, access, limits)) = as_pairing(before)
+                    && limits.events.contains(&new.sale_id)
+                    && access.organiser == new.organiser
+                    && (covers_ms..until_ms).contains(&limits.until_ms)
+                {
+                    let access = Access {
+                        // A code that no phone has used still expires after its ten minutes.
+                        until_ms: if limits.is_paired { until_ms } else { access.until_ms },
+                        pairing: Some(Box::new(PairingLimits { until_ms, ..limits.clone() })),
+                        ..access.clone()
+                    };
+                    self.team.replace_key(before, &ApiKey { access: Some(access), ..before.clone() }).await?;
+                }
+            }
+            Ok(())
+        })
+    }
 }
 
 /// Returns the ID, access and limits of a key, if it is a pairing.
@@ -139,7 +170,7 @@ fn as_pairing(key: &ApiKey) -> Option<(&str, &Access, &PairingLimits)> {
     Some((&key.key_id, access, access.pairing.as_deref()?))
 }
 
-fn view((key_id, access, limits): (&str, &Access, &PairingLimits)) -> Pairing {
+fn view(key_id: &str, access: &Access, limits: &PairingLimits) -> Pairing {
     Pairing {
         key_id: key_id.into(),
         name: access.holder.clone(),
@@ -171,7 +202,7 @@ async fn expiry_ms(
             last_ms = last_ms.max(last_time_ms(event));
             // Entry rules may admit people for days after the start.
             if let Ok(replica) = node.replica(event.sale_id) {
-                let end = node.read(&replica, move |sale, _| sale.retention_starts_ms(last_ms));
+                let end = node.read(&replica, move |sale, _| sale.retention(last_ms).latest_ms);
                 last_ms = end.await.unwrap_or(last_ms);
             }
         }
@@ -184,37 +215,6 @@ async fn expiry_ms(
     }
     node.must_not_outlive(caller, until_ms)?;
     Ok(until_ms)
-}
-
-/// Extends the pairings that last until a day after an event, so that they do so after its postponement too. One that
-/// was given an earlier end keeps it. `entry_ends_ms` is the end of the last entry rule on the new date.
-pub fn follow_postponement<'a>(
-    admin: &'a BoxOfficeAdmin,
-    old: &'a SaleEntry,
-    new: &'a SaleEntry,
-    entry_ends_ms: u64,
-) -> BoxFuture<'a, Answer<()>> {
-    Box::pin(async move {
-        let covers_ms = (last_time_ms(old) + AFTER_EVENT_MS).max(admin.node.now_ms());
-        let until_ms = last_time_ms(new).max(entry_ends_ms) + AFTER_EVENT_MS;
-        let map = admin.node.map();
-        for before in map.keys.values() {
-            if let Some((_, access, limits)) = as_pairing(before)
-                && limits.events.contains(&new.sale_id)
-                && access.organiser == new.organiser
-                && (covers_ms..until_ms).contains(&limits.until_ms)
-            {
-                let access = Access {
-                    // A code that no phone has used still expires after its ten minutes.
-                    until_ms: if limits.is_paired { until_ms } else { access.until_ms },
-                    pairing: Some(Box::new(PairingLimits { until_ms, ..limits.clone() })),
-                    ..access.clone()
-                };
-                admin.team.replace_key(before, &ApiKey { access: Some(access), ..before.clone() }).await?;
-            }
-        }
-        Ok(())
-    })
 }
 
 fn last_time_ms(event: &SaleEntry) -> u64 {
@@ -259,16 +259,14 @@ fn address_problem(url: &str) -> Option<&'static str> {
 pub fn pair(admin: &BoxOfficeAdmin, request: PairPhone) -> BoxFuture<'_, Result<PairedKey, Problem>> {
     Box::pin(async move {
         if !(16..=128).contains(&request.device.len()) {
-            let reason = "device: must have 16 to 128 random ASCII characters";
-            return Err(Problem::bad_request(reason));
+            return Err(Problem::bad_request("device: must have 16 to 128 random ASCII characters"));
         }
         // A node that is not ready may not know the code yet, so it must not call the code invalid.
         let refusal = || {
             if admin.node.health().is_ready {
                 Problem::new(Reason::Unauthenticated, message!("pairing.code"))
             } else {
-                let reason = "this node is not ready to pair phones. Try again shortly";
-                Problem::new(Reason::NotReady, reason)
+                Problem::new(Reason::NotReady, "this node is not ready to pair phones. Try again shortly")
             }
         };
         let map = admin.node.map();
@@ -322,9 +320,7 @@ pub fn check_paired_access(
     right: Right,
     event_id: Option<u64>,
 ) -> Result<(), Problem> {
-    let Some(limits) = limits(node, caller)? else {
-        return Ok(());
-    };
+    let Some(limits) = limits(node, caller)? else { return Ok(()) };
     if !limits.is_paired {
         let reason = "a pairing code is not an API key. Open its link on the phone";
         return Err(Problem::new(Reason::Unauthenticated, reason));
@@ -338,8 +334,7 @@ pub fn check_paired_access(
 }
 
 pub(crate) fn check_in_only_error() -> Problem {
-    let reason = "a paired phone can only check tickets at its doors. Use the console for this";
-    Problem::new(Reason::Forbidden, reason)
+    Problem::new(Reason::Forbidden, "a paired phone can only check tickets at its doors. Use the console for this")
 }
 
 /// Restricts a paired phone to the gates of its own doors.
@@ -355,8 +350,7 @@ pub(crate) fn check_gates<'a>(
     if doors.is_empty() || gates.into_iter().all(is_allowed) {
         return Ok(());
     }
-    let reason = message!("pairing.door", doors.join(", "));
-    Err(Problem::new(Reason::Forbidden, reason))
+    Err(Problem::new(Reason::Forbidden, message!("pairing.door", doors.join(", "))))
 }
 
 /// Only a number may follow the door's name, because `North East` can be a different door from `North`.

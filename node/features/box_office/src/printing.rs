@@ -1,6 +1,6 @@
 //! Shows prices at the counter, prints tickets and changes them. Changes use the commands that a partner would send.
 
-use onsale_admin::commands::retry_unless_gone;
+use onsale_admin::commands::{retry_unless_gone, retry_with_same_key};
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::Answer;
@@ -82,10 +82,8 @@ impl BoxOfficeAdmin {
             medium: None,
             by_staff: true,
         };
-        let printed = self.change_ticket(event_id, key, order, describe.into());
-        let printed = printed.await?;
-        let others = Box::pin(self.node.name_other_parts(event_id, key, (order, place), &holder));
-        others.await.map_err(onsale_admin::commands::retry_with_same_key(key))?;
+        let printed = self.change_ticket(event_id, key, order, describe.into()).await?;
+        self.node.name_other_parts(event_id, key, order, place, &holder).await.map_err(retry_with_same_key(key))?;
         Ok(printed)
     }
 
@@ -103,8 +101,7 @@ impl BoxOfficeAdmin {
         }
         let sold = stored.order;
         self.node.command_as((sold.partner, sold.channel), event_id, key, command).await?;
-        let printed = self.print_order(event_id, key, order).await;
-        Ok(printed.map_err(retry_unless_gone(key))?)
+        Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?)
     }
 
     /// A gift card has no holder, and can only get a new code. Somebody must be able to receive that.
@@ -136,8 +133,7 @@ impl BoxOfficeAdmin {
         if has_holders.map_err(Problem::rejected)? {
             self.node.audit_read(event_id, DisclosureKind::Order).await?;
         }
-        let first = stored.tickets.first();
-        let first = first.ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
+        let first = stored.tickets.first().ok_or_else(|| Problem::rejected(Rejection::OrderCancelled))?;
         let number = first.ticket.number.order + 1;
         let venue = self.venue(&self.node.leading_replica(event_id)?, key).await?;
         let shows_gift_cards = self.shows_gift_cards(&stored);

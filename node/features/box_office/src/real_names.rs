@@ -61,8 +61,7 @@ impl BoxOfficeAdmin {
         let Some(document) = &request.document else {
             return Ok(verdict.refuse_document(DocumentError::Needed));
         };
-        let master = self.node.router().master_file().open();
-        let master = master.map_err(Problem::rejected)?;
+        let master = self.node.router().master_file().open().map_err(Problem::rejected)?;
         let holder = master.decrypt_person(event_id, &stored).map_err(Problem::rejected)?;
         let is_match = master.tag(event_id, Field::Document, document) == stored.tags.document
             || onsale_units::text::fold(document) == onsale_units::text::fold(&holder.document);

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use onsale_api::problem::Problem;
-use onsale_core::ids::PartnerId;
+use onsale_core::ids::{PartnerId, SaleId};
 use onsale_domain::orders::vault::Envelope;
 use onsale_engine::routing::Router;
 
@@ -14,12 +14,13 @@ impl BoxOfficeAdmin {
     pub(crate) fn reseal(
         &self,
         envelope: &Envelope,
-        (from, to): (u64, u64),
+        from: SaleId,
+        to: SaleId,
         partner: PartnerId,
     ) -> Result<Arc<Envelope>, Problem> {
         let sealed = self.node.router().master_file().open().and_then(|master| {
-            let person = master.decrypt_person(from, envelope)?;
-            master.encrypt_person(to, partner, &person)
+            let person = master.decrypt_person(from.0, envelope)?;
+            master.encrypt_person(to.0, partner, &person)
         });
         sealed.map(Arc::new).map_err(Problem::rejected)
     }

@@ -81,8 +81,7 @@ fn build_receipt(sale: &Sale, order: OrderId, seats: &SeatMap) -> Option<OrderRe
         tendered: 0,
         is_credit: true,
     });
-    let payments = credit.into_iter().chain(payments);
-    let payments = payments.chain(refunded_elsewhere(sale, order));
+    let payments = credit.into_iter().chain(payments).chain(refunded_elsewhere(sale, order));
     Some(OrderReceipt {
         number,
         placed_at: time_text(placed_at_ms),

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_actors::sales::sweep::{Scope, Sweep};
-use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId};
+use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::protocol::orphans::Link;
@@ -36,22 +36,21 @@ impl BoxOfficeAdmin {
                     sweep.put(&sale, (), orders.as_ref().is_some_and(Vec::is_empty));
                     for (order, partner, old) in orders.into_iter().flatten() {
                         // A failure is retried in the next round.
-                        self.copy_contact(old, sale.id().0, order, partner).await;
+                        self.copy_contact(old, sale.id(), order, partner).await;
                     }
                 }
             }
         })
     }
 
-    async fn copy_contact(&self, (from, old): Link, to: u64, order: OrderId, partner: PartnerId) -> Option<()> {
+    async fn copy_contact(&self, (from, old): Link, to: SaleId, order: OrderId, partner: PartnerId) -> Option<()> {
         let router = Arc::clone(self.node.router());
         let search = Search::new(router, |_| true, None, Instant::now() + INTERVAL);
         let (entry, _) = search.part(from.0, old).await.ok()??.contact?;
-        let contact = self.reseal(&entry.envelope, (from.0, to), partner);
+        let contact = self.reseal(&entry.envelope, from, to, partner);
         let describe = Service::DescribeOrder { order, contact: Some(contact.ok()?), referral: String::new() };
         // The key has the layout of a UUIDv7: the time, the version, and bits of the order's ID.
         let key = u128::from(self.node.confirmed_ms()) << 80 | 7 << 76 | 2 << 62 | order.0 << 66 >> 66;
-        let result = self.node.command_as((partner, ChannelId(0)), to, IdempotencyKey(key), describe.into());
-        result.await.ok().map(drop)
+        self.node.command_as((partner, ChannelId(0)), to.0, IdempotencyKey(key), describe.into()).await.ok().map(drop)
     }
 }

@@ -61,8 +61,7 @@ impl BoxOfficeAdmin {
         ListReservations { event_id }: ListReservations,
     ) -> Answer<Reservations> {
         let found = self.node.query(event_id, |sale, now_ms| {
-            let holds = sale.reservations().into_iter();
-            let open = holds.filter(|hold| hold.deadline_ms > now_ms);
+            let open = sale.reservations().into_iter().filter(|hold| hold.deadline_ms > now_ms);
             Vec::from_iter(open.map(|hold| {
                 let contact = sale.reservation_contact(hold.id).cloned();
                 (HoldView::new(sale, hold, now_ms), contact)

@@ -160,8 +160,7 @@ impl BoxOfficeAdmin {
 
     pub fn index(&self) -> Result<&Index, Problem> {
         self.node.parts.index.as_ref().ok_or_else(|| {
-            let reason = "search is disabled on this node (index.enabled is false). Use another node";
-            Problem::new(Reason::IndexOff, reason)
+            Problem::new(Reason::IndexOff, "search is disabled on this node (index.enabled is false). Use another node")
         })
     }
 }
@@ -211,19 +210,15 @@ fn remote_sales(map: &Map, here: NodeId, organiser: Option<&str>) -> RemoteSales
 fn not_found(unknown: Reason, page: &Page, remote: &RemoteSales) -> Problem {
     let missing = page.sales_missing;
     if missing > 0 {
-        let reason = format!(
-            "not found, but this node's index is behind for {missing} or more events. \
-             Try again shortly"
-        );
+        let reason =
+            format!("not found, but this node's index is behind for {missing} or more events. Try again shortly");
         return Problem::new(Reason::NotReady, reason);
     }
     let RemoteSales { sales, nodes } = remote;
     if *sales > 0 {
         let nodes: Vec<String> = nodes.iter().map(NodeId::to_string).collect();
-        let reason = format!(
-            "not found in this node's index, but {sales} events are on other nodes. \
-             Search those nodes too"
-        );
+        let reason =
+            format!("not found in this node's index, but {sales} events are on other nodes. Search those nodes too");
         return Problem::new(Reason::NotReady, reason).with("nodes", nodes.join(", "));
     }
     Problem::new(unknown, "not found in this node's index")

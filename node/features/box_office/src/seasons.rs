@@ -165,8 +165,7 @@ async fn events_to_sell(node: &LocalNode, event_id: u64) -> Answer<Vec<(u64, Ove
 }
 
 async fn layout(node: &LocalNode, event_id: u64) -> Answer<Bytes> {
-    let layout = node.organiser_client().layout(SaleId(event_id)).await;
-    Ok(layout.map_err(|reason| Problem::failed(reason, 0))?)
+    Ok(node.organiser_client().layout(SaleId(event_id)).await.map_err(|reason| Problem::failed(reason, 0))?)
 }
 
 pub async fn seat_names(node: &LocalNode, event_id: u64) -> Answer<Arc<SeatMap>> {

@@ -7,7 +7,7 @@ use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::box_office::tickets::{CheckTicket, GetScannerKey};
 use onsale_api::problem::Problem;
-use onsale_api::responses;
+use onsale_api::responses::{ScannerKey, TicketCheck};
 use onsale_auth::secret::random;
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::rejection::Rejection;
@@ -17,7 +17,7 @@ use onsale_domain::command::Command;
 use onsale_domain::event::PriceWithList;
 use onsale_domain::orders::ticket_numbers::NumberEnding;
 use onsale_tickets::{Claim, EventKey, TicketId, VerifiedCode};
-use onsale_units::Message;
+use onsale_units::{Message, message};
 
 use crate::BoxOfficeAdmin;
 
@@ -35,28 +35,18 @@ struct ValidTicket {
 }
 
 impl BoxOfficeAdmin {
-    async fn get_scanner_key(
-        &self,
-        call: &Call,
-        GetScannerKey { event_id }: GetScannerKey,
-    ) -> Answer<responses::ScannerKey> {
+    async fn get_scanner_key(&self, call: &Call, GetScannerKey { event_id }: GetScannerKey) -> Answer<ScannerKey> {
         self.scanner_key(event_id, call.key).await
     }
 
     /// Reports whether a barcode belongs to a valid ticket. Ignores the entry rules and records nothing.
-    async fn check_ticket(
-        &self,
-        _: &Call,
-        CheckTicket { event_id, body }: CheckTicket,
-    ) -> Answer<responses::TicketCheck> {
+    async fn check_ticket(&self, _: &Call, CheckTicket { event_id, body }: CheckTicket) -> Answer<TicketCheck> {
         let code = body.into_text()?;
         let handle = self.node.leading_replica(event_id)?;
         let found = self.node.read(&handle, move |sale, now_ms| verify(sale, event_id, &code, now_ms));
         let ValidTicket { payload, ticket, number_ending, priced } = match found.await? {
             Ok(found) => found,
-            Err(reason) => {
-                return Ok(responses::TicketCheck { why: reason, ..responses::TicketCheck::default() });
-            }
+            Err(reason) => return Ok(TicketCheck { why: reason, ..TicketCheck::default() }),
         };
         let map = self.node.read_layout(event_id).await?.map;
         let run = onsale_core::outcome::SeatRun { section: ticket.place.section, count: 1, first: ticket.place.seat };
@@ -64,7 +54,7 @@ impl BoxOfficeAdmin {
             let kind = priced.price_list.list.types.get(usize::from(ticket.kind?))?;
             Some(kind.id.clone())
         });
-        Ok(responses::TicketCheck {
+        Ok(TicketCheck {
             is_good: true,
             why: Message::default(),
             number: TicketId::short(payload.ticket.number),
@@ -76,13 +66,13 @@ impl BoxOfficeAdmin {
     }
 
     /// Returns the public key that verifies the event's barcodes. The first request creates it.
-    pub fn scanner_key(&self, event_id: u64, key: IdempotencyKey) -> BoxFuture<'_, Answer<responses::ScannerKey>> {
+    pub fn scanner_key(&self, event_id: u64, key: IdempotencyKey) -> BoxFuture<'_, Answer<ScannerKey>> {
         Box::pin(async move {
             let secret = match self.ticket_secret(event_id).await? {
                 Some(secret) => secret,
                 None => self.ensure_secret(event_id, key).await?,
             };
-            Ok(responses::ScannerKey { event_id, public_key: EventKey::new(event_id, secret).scanner_key() })
+            Ok(ScannerKey { event_id, public_key: EventKey::new(event_id, secret).scanner_key() })
         })
     }
 
@@ -95,15 +85,12 @@ impl BoxOfficeAdmin {
             // A retry proposes another secret, and so needs another key. The first secret wins.
             let attempt = u128::from(onsale_core::digest::hash_key(secret) as u32);
             self.node.command(event_id, IdempotencyKey(onsale_admin::commands::step(key, 1).0 ^ attempt), set).await?;
-            let stored = self.ticket_secret(event_id).await?;
-            Ok(stored.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
+            Ok(self.ticket_secret(event_id).await?.ok_or_else(|| Problem::rejected(Rejection::NoTicketSecret))?)
         })
     }
 
     async fn ticket_secret(&self, event_id: u64) -> Answer<Option<[u8; 32]>> {
-        let handle = self.node.leading_replica(event_id)?;
-        let secret = handle.read(|sale| sale.ticket_secret()).await;
-        secret.map_err(|failure| self.node.read_failed(failure))
+        self.node.read(&self.node.leading_replica(event_id)?, |sale, _| sale.ticket_secret()).await
     }
 }
 
@@ -112,15 +99,13 @@ fn verify(sale: &Sale, event_id: u64, code: &str, now_ms: u64) -> Result<ValidTi
     let unsigned = Claim::unsigned_in(sale, code);
     let payload = match &unsigned {
         Some(Claim::Code(payload)) => *payload,
-        Some(_) => return Err(onsale_units::message!("order.gone")),
+        Some(_) => return Err(message!("order.gone")),
         None => {
             let secret = sale.ticket_secret().ok_or("the event has no tickets yet")?;
-            let payload = EventKey::new(event_id, secret).verify(code, now_ms);
-            payload?
+            EventKey::new(event_id, secret).verify(code, now_ms)?
         }
     };
-    let ticket = sale.ticket(payload.ticket.number);
-    let ticket = ticket.map_err(onsale_api::rejection::explanation)?;
+    let ticket = sale.ticket(payload.ticket.number).map_err(onsale_api::rejection::explanation)?;
     let current = TicketId::from(&ticket);
     if current != payload.ticket {
         let reissued = "the ticket was reissued, so this code is no longer valid";

@@ -118,8 +118,7 @@ fn stored_steps(sale: &Sale, event_id: u64, order: OrderId, number: u32) -> Opti
     }];
     if sale.is_undone_order(order) {
         let mut imports = sale.extensions().imports.iter();
-        let import = imports.rfind(|it| it.orders.binary_search(&order).is_ok());
-        let at_ms = import.and_then(|it| it.undone_at_ms);
+        let at_ms = imports.rfind(|it| it.orders.binary_search(&order).is_ok()).and_then(|it| it.undone_at_ms);
         steps.extend(at_ms.map(|at_ms| Step { detail: "undone".into(), ..Step::new(at_ms, Kind::Imported) }));
     }
     // A reversal takes tickets back, in a refund or an exchange. For an exchange, the order's after-sale record names
@@ -197,8 +196,7 @@ fn add_audit_steps(steps: &mut Vec<Step>, log: &AuditLog, order: OrderId, number
             _ => {
                 let reversals = steps.iter_mut().filter(|it| it.kind == Kind::Reversal);
                 // An exchange for another event is decided later. Its new order's ID is the request's key.
-                let key = principal.call[..].try_into().map(u128::from_be_bytes);
-                let key = key.map(id_text).unwrap_or_default();
+                let key = principal.call[..].try_into().map(u128::from_be_bytes).map(id_text).unwrap_or_default();
                 let is_its = |step: &Step| step.exchange.iter().any(|it| it.order_id == key);
                 for step in reversals.filter(|it| it.at_ms == record.at_ms || is_its(it)) {
                     step.by.clone_from(&principal.actor);

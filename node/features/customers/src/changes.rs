@@ -98,7 +98,7 @@ impl CustomerAdmin {
             }
         }
         let client = self.customer_client()?;
-        client.refresh(&organiser, false).await.map_err(|_| partial())?;
+        client.refresh_with_removals(&organiser).await.map_err(|_| partial())?;
         let (_, found) = client.find(&organiser, Lookup::Keys { keys: vec![key] }, 0).await.map_err(|_| partial())?;
         let customer_id = id_text(found.first().map_or(id, |it| public_id(&organiser, it.id)));
         Ok(CorrectedCustomer { customer_id, unchanged })

@@ -16,20 +16,46 @@ use onsale_units::message;
 
 use crate::CustomerAdmin;
 
-/// Returns the commands that move a purchase to another email address, with that of the named order last.
-pub fn address_change<'a>(
-    admin: &'a CustomerAdmin,
-    (event_id, order): (u64, OrderId),
-    mail: &'a str,
-    keeps_codes: Option<bool>,
-) -> BoxFuture<'a, Answer<Vec<(u64, Service)>>> {
-    Box::pin(async move {
-        let purchase = admin.purchase_contacts(event_id, order).await?;
-        let details = ContactDetails { email: Some(mail.into()), ..ContactDetails::default() };
-        let person = apply_details(details, purchase.buyer.clone())?;
-        let keeps_codes = keeps_codes.unwrap_or_else(|| !is_from_shop(&purchase.buyer));
-        Ok(purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?)
-    })
+impl CustomerAdmin {
+    /// Returns the commands that move a purchase to another email address, with that of the named order last.
+    pub fn address_change<'a>(
+        &'a self,
+        event_id: u64,
+        order: OrderId,
+        mail: &'a str,
+        keeps_codes: Option<bool>,
+    ) -> BoxFuture<'a, Answer<Vec<(u64, Service)>>> {
+        Box::pin(async move {
+            let purchase = self.purchase_contacts(event_id, order).await?;
+            let details = ContactDetails { email: Some(mail.into()), ..ContactDetails::default() };
+            let person = apply_details(details, purchase.buyer.clone())?;
+            let keeps_codes = keeps_codes.unwrap_or_else(|| !is_from_shop(&purchase.buyer));
+            Ok(purchase.corrections(&person, true, keeps_codes).map_err(Problem::rejected)?)
+        })
+    }
+
+    /// Moves the purchase whose contact has this entry number. Does nothing for any other entry.
+    pub(crate) async fn correct_address(
+        &self,
+        caller: &Caller,
+        event_id: u64,
+        number: u32,
+        mail: &str,
+        keeps_codes: bool,
+    ) -> Answer<()> {
+        let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
+        let origin = findings.entries().find(|it| it.number == number).map(|it| it.kept.origin);
+        if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
+            // A gift card from the counter is on paper, and may have been given away. Only `None` looks at its origin.
+            // A node of the previous release cannot answer this, and its cards get new codes.
+            let is_card = self.node.event_entry(event_id)?.starts_at_ms == 0
+                && self.node.event_query(event_id, SellsGiftCards).await.unwrap_or(false);
+            let keeps_codes = (keeps_codes || !is_card).then_some(keeps_codes);
+            let commands = self.address_change(event_id, order, mail, keeps_codes).await?;
+            send_in_order(&self.node, IdempotencyKey(0), commands).await?;
+        }
+        Ok(())
+    }
 }
 
 /// Returns the last command's result.
@@ -50,31 +76,6 @@ pub fn send_in_order(
         }
         Ok(last)
     })
-}
-
-impl CustomerAdmin {
-    /// Moves the purchase whose contact has this entry number. Does nothing for any other entry.
-    pub(crate) async fn correct_address(
-        &self,
-        caller: &Caller,
-        event_id: u64,
-        number: u32,
-        mail: &str,
-        keeps_codes: bool,
-    ) -> Answer<()> {
-        let findings = self.find_contacts(caller, &[(event_id, number)]).await?;
-        let origin = findings.entries().find(|it| it.number == number).map(|it| it.kept.origin);
-        if let Some(Origin::Order { order } | Origin::Checkout { order, .. }) = origin {
-            // A gift card from the counter is on paper, and may have been given away. Only `None` looks at its origin.
-            // A node of the previous release cannot answer this, and its cards get new codes.
-            let is_card = self.node.event_entry(event_id)?.starts_at_ms == 0
-                && self.node.event_query(event_id, SellsGiftCards).await.unwrap_or(false);
-            let keeps_codes = (keeps_codes || !is_card).then_some(keeps_codes);
-            let commands = address_change(self, (event_id, order), mail, keeps_codes).await?;
-            send_in_order(&self.node, IdempotencyKey(0), commands).await?;
-        }
-        Ok(())
-    }
 }
 
 pub fn apply_details(details: ContactDetails, mut person: Person) -> Result<Person, Problem> {
@@ -117,7 +118,7 @@ pub fn clean_field(field: &str, input: &str) -> Result<String, Problem> {
     let lines = input.split(|it: char| it == '\n' && field.ends_with("_address"));
     let lines = Vec::from_iter(lines.map(str::trim).filter(|line| !line.is_empty()));
     for line in &lines {
-        requests::validate_text(field, line, false)?;
+        requests::validate_text(field, line)?;
     }
     let (text, max) = (lines.join("\n"), onsale_domain::sale::after_sale::TEXT_MAX);
     if text.len() > max {

@@ -18,6 +18,7 @@ use onsale_domain::customers::{ContactKind, Customer, CustomerId, Lookup, Viewer
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_engine::customers::marketing::Records;
 use onsale_engine::customers::{Customers, Found, Unavailable, run_all};
+use onsale_units::message;
 
 use crate::CustomerAdmin;
 
@@ -90,7 +91,7 @@ impl CustomerAdmin {
     pub(crate) async fn load_customer(&self, caller: &Caller, id: u128, max: u32) -> Answer<Loaded> {
         let client = self.customer_client()?;
         let (organiser, id) = self.split_customer_id(caller, id)?;
-        let refreshed = client.refresh(&organiser, true).await;
+        let refreshed = client.refresh(&organiser).await;
         let (_, mut found) = client.find(&organiser, Lookup::Id { id }, max + 1).await.map_err(unavailable)?;
         let (contacts, read) = client.contacts(&organiser, &found, self.customer_viewer(caller)).await;
         let marketing = self.visible_consents(caller, &organiser, &found).await?;
@@ -198,9 +199,9 @@ pub(crate) fn summary(
 }
 
 pub(crate) fn unknown() -> Problem {
-    Problem::new(Reason::UnknownCustomer, onsale_units::message!("customer.unknown"))
+    Problem::new(Reason::UnknownCustomer, message!("customer.unknown"))
 }
 
 pub fn unavailable(Unavailable(actor_id): Unavailable) -> Problem {
-    Problem::new(Reason::NoLeader, onsale_units::message!("customer.unavailable")).with("actor_id", actor_id)
+    Problem::new(Reason::NoLeader, message!("customer.unavailable")).with("actor_id", actor_id)
 }

@@ -150,8 +150,7 @@ impl CustomerAdmin {
             return Ok(Records::default());
         }
         let client = self.customer_client()?;
-        let records = client.consents(organiser, keys_of(customers), Reach::Never).await;
-        Ok(records.map_err(unavailable)?)
+        Ok(client.consents(organiser, keys_of(customers), Reach::Never).await.map_err(unavailable)?)
     }
 
     /// Also returns whether the tags are complete.
@@ -167,13 +166,11 @@ impl CustomerAdmin {
 
     /// Fails if an event is unreadable, so that a campaign misses nobody. A deleted tag matches nobody.
     async fn segment(&self, organiser: &str, tag: Option<TagId>, may_be_stale: bool) -> Answer<Option<Segment>> {
-        let Some(tag) = tag else {
-            return Ok(None);
-        };
+        let Some(tag) = tag else { return Ok(None) };
         let (client, mut tags) = (self.customer_client()?, self.node.query_organiser(organiser, &ListTags).await?);
         tags.retain(|id, it| *id == tag && !it.rules.is_empty());
         if !tags.is_empty() && !may_be_stale {
-            client.refresh(organiser, true).await.map_err(unavailable)?;
+            client.refresh(organiser).await.map_err(unavailable)?;
         }
         let (mut segments, read) = client.segments(organiser, &tags, None, may_be_stale).await;
         read.map_err(unavailable)?;

@@ -14,6 +14,7 @@ use onsale_api::requests::{self, Redeem};
 use onsale_core::check_in::Reason;
 use onsale_core::ids::{ChannelId, HoldId, IdempotencyKey, SaleId};
 use onsale_core::rejection::Rejection;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::DisclosureKind;
 use onsale_domain::promotions::memberships::{CardStatus, Member, PlanCards, Visit};
@@ -42,7 +43,7 @@ impl CustomerAdmin {
             return Err(Problem::bad_request(void_card(reason)).into());
         }
         if all.is_empty() {
-            requests::validate_text("q", &body.q, false)?;
+            requests::validate_text("q", &body.q)?;
             all = client.cards_with_words(&entry.organiser, &body.q).await.map_err(unavailable)?;
         }
         let mut cards = Vec::new();
@@ -65,7 +66,7 @@ impl CustomerAdmin {
                 ticket_types: Vec::new(),
                 admits: card.status == CardStatus::Active && found.plan.admits_to(SaleId(event_id)),
             };
-            if let Some((member, left)) = self.benefit_of(event_id, (plan, found), channel, None).await? {
+            if let Some((member, left)) = self.benefit_of(event_id, plan, found, channel, None).await? {
                 let types = self.node.read(&replica, move |sale, now_ms| {
                     let offer = Offer::of(sale, Some(&[]), channel, now_ms).for_member(member.class);
                     Vec::from_iter(
@@ -83,14 +84,13 @@ impl CustomerAdmin {
     async fn benefit_of(
         &self,
         event_id: u64,
-        (plan, found): (SaleId, PlanCards),
+        plan: SaleId,
+        found: PlanCards,
         channel: ChannelId,
         hold: Option<HoldId>,
     ) -> Answer<Option<(Member, u32)>> {
         let (client, organiser) = (self.customer_client()?, self.node.event_entry(event_id)?.organiser);
-        let Some(card) = found.cards.first().filter(|it| it.status == CardStatus::Active) else {
-            return Ok(None);
-        };
+        let Some(card) = found.cards.first().filter(|it| it.status == CardStatus::Active) else { return Ok(None) };
         let mut cards = match client.key_of_card(&organiser, plan, card) {
             Some(key) => Box::pin(client.cards_with_key(&organiser, key)).await.map_err(unavailable)?,
             None => Vec::new(),
@@ -104,7 +104,8 @@ impl CustomerAdmin {
         &'a self,
         caller: &'a Caller,
         event_id: u64,
-        (new, replaces): (HoldId, Option<HoldId>),
+        new: HoldId,
+        replaces: Option<HoldId>,
         code: Option<String>,
     ) -> BoxFuture<'a, Answer<()>> {
         Box::pin(async move {
@@ -126,7 +127,8 @@ impl CustomerAdmin {
                     let (client, organiser) = (self.customer_client()?, self.node.event_entry(event_id)?.organiser);
                     let refused = || Problem::bad_request(message!("members.no_benefit"));
                     let found = client.cards_with_code(&organiser, &code).await.map_err(unavailable)?.pop();
-                    let benefit = self.benefit_of(event_id, found.ok_or_else(refused)?, seller(caller).1, Some(hold));
+                    let (plan, found) = found.ok_or_else(refused)?;
+                    let benefit = self.benefit_of(event_id, plan, found, seller(caller).1, Some(hold));
                     Some(Box::new(benefit.await?.ok_or_else(refused)?.0))
                 }
             };
@@ -160,9 +162,7 @@ impl CustomerAdmin {
             let best = all.into_iter().max_by_key(|(plan, it)| {
                 (admits(*plan, it), it.cards.iter().any(|it| it.status == CardStatus::Active))
             });
-            let Some((plan, found)) = best else {
-                return Ok(None);
-            };
+            let Some((plan, found)) = best else { return Ok(None) };
             let Some(card) = found.cards.first() else {
                 return Ok(found.refusal.map(|reason| Verdict::refusal(reason, void_card(reason))));
             };
@@ -214,7 +214,7 @@ impl CustomerAdmin {
 }
 
 /// Returns false if the entry rules keep a gate for certain ticket types or sections.
-fn is_general_gate(sale: &onsale_domain::Sale, gate: &str) -> bool {
+fn is_general_gate(sale: &Sale, gate: &str) -> bool {
     let rules = &sale.policy().entry.rules;
     let is_reserved = onsale_core::check_in::is_at_door(gate, sale.reserved_doors());
     rules.is_empty()

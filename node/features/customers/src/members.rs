@@ -127,19 +127,8 @@ impl CustomerAdmin {
             let names =
                 ["name", "email", "phone", "member_number", "onsale_card", "valid_from", "valid_until", "status"];
             let rows = Vec::from_iter(list.members.into_iter().map(|it| {
-                Vec::from(
-                    [
-                        it.name,
-                        it.email,
-                        it.phone,
-                        it.member_number,
-                        it.card,
-                        it.valid_from,
-                        it.valid_until,
-                        it.status.into(),
-                    ]
-                    .map(Cell::Text),
-                )
+                let texts = [it.name, it.email, it.phone, it.member_number, it.card, it.valid_from, it.valid_until];
+                Vec::from_iter(texts.into_iter().chain([it.status.into()]).map(Cell::Text))
             }));
             Export::new(Format::Csv, &Provenance::default(), &names.map(|name| Column::new(name, Kind::Text)))?
                 .write(&rows)

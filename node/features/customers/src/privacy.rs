@@ -19,14 +19,14 @@ use onsale_api::operations::customers::privacy::{
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::SubjectQuery;
-use onsale_api::responses::{self, Erased, Erasure, PersonalEntries, Privacy};
+use onsale_api::responses::{self, Erased, Erasure, PersonalEntries, PersonalEntry, Privacy};
 use onsale_api::text::{id_text, time_text};
 use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId};
 use onsale_domain::command::Service;
 use onsale_domain::customers::consents::Reach;
 use onsale_domain::orders::vault::Purpose;
 use onsale_engine::privacy_search::purchase::Purchase;
-use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
+use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Requester, Search, SearchFailure};
 use onsale_map::Indexes;
 use tokio::time::{Instant, sleep};
 
@@ -49,10 +49,7 @@ fn problem(failure: SearchFailure) -> Problem {
     match failure {
         SearchFailure::Rejected(reason) => Problem::rejected(reason),
         SearchFailure::Unread(event_id) => {
-            let reason = format!(
-                "cannot search event {event_id}: its leader is not responding, or its sale is \
-                 frozen"
-            );
+            let reason = format!("cannot search event {event_id}: its leader is not responding, or its sale is frozen");
             Problem::new(Reason::NoLeader, reason).with("event_id", event_id)
         }
         SearchFailure::NotReady => Problem::new(Reason::NotReady, "this node is still catching up. Try again shortly"),
@@ -64,17 +61,17 @@ impl CustomerAdmin {
         self.privacy(event_id).await
     }
 
-    async fn privacy(&self, event_id: u64) -> Answer<responses::Privacy> {
+    async fn privacy(&self, event_id: u64) -> Answer<Privacy> {
         let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms;
         let starts_at_ms = starts_at_ms.try_into().unwrap_or(0);
         let report = self.node.query(event_id, move |sale, _| {
-            let (vault, since_ms) = (sale.vault(), sale.retention_starts_ms(starts_at_ms));
+            let (vault, since_ms) = (sale.vault(), sale.retention(starts_at_ms).latest_ms);
             let purposes = Purpose::ALL.map(|purpose| responses::PurposeTerm {
                 purpose: purpose.name().into(),
                 statement: vault.terms().of(purpose).statement.clone(),
                 keep_days: vault.terms().of(purpose).keep_days,
             });
-            responses::Privacy {
+            Privacy {
                 real_names: vault.terms().real_names,
                 purposes: purposes.into(),
                 counted_from: (since_ms > 0).then(|| time_text(since_ms)),
@@ -128,7 +125,7 @@ impl CustomerAdmin {
         self.erase_findings(&findings).await
     }
 
-    pub(crate) async fn export_findings(&self, findings: &Findings) -> Answer<responses::PersonalEntries> {
+    pub(crate) async fn export_findings(&self, findings: &Findings) -> Answer<PersonalEntries> {
         self.run_commands(findings.audit_commands()).await?;
         findings.audit_marketing(&**self.node.router()).await.map_err(problem)?;
         Ok(view(findings, Person::clone))
@@ -154,7 +151,7 @@ impl CustomerAdmin {
         Search::new(router, knows_organiser, partner, until)
     }
 
-    pub(crate) async fn erase_findings(&self, findings: &Findings) -> Answer<responses::Erased> {
+    pub(crate) async fn erase_findings(&self, findings: &Findings) -> Answer<Erased> {
         let router = &**self.node.router();
         let invoices_kept_until = findings.keep_invoices(router).await.map_err(problem)?;
         // Some events may already have erased their part, so any later failure has an unknown outcome.
@@ -169,7 +166,7 @@ impl CustomerAdmin {
             Problem::unknown_outcome().with_explanation(reason)
         })?;
         findings.scrub_customers(router, &mut indexes).await.map_err(|_| unknown())?;
-        Ok(responses::Erased {
+        Ok(Erased {
             erased: findings.entries().len() as u32 + consents,
             erasure: self.scrub_report(&indexes),
             invoices_kept_until,
@@ -186,15 +183,14 @@ impl CustomerAdmin {
         if let Some(indexes) = &indexes
             && cluster.predates_restore(indexes)
         {
-            let reason = format!("the receipt {}", receipt::PREDATES_RESTORE);
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(format!("the receipt {}", receipt::PREDATES_RESTORE)).into());
         }
         Ok(self.scrub_report(&indexes.unwrap_or_else(|| cluster.erasures())))
     }
 
-    fn scrub_report(&self, indexes: &Indexes) -> responses::Erasure {
+    fn scrub_report(&self, indexes: &Indexes) -> Erasure {
         let report = self.node.parts.cluster.scrub_report(indexes);
-        responses::Erasure {
+        Erasure {
             receipt: receipt::write(indexes),
             is_complete: report.pending.is_empty(),
             scrubbed_nodes: report.scrubbed,
@@ -207,8 +203,7 @@ impl CustomerAdmin {
         query.must_be_one_person()?;
         let findings = self.find_entries(caller, query).await?;
         if findings.is_ambiguous {
-            let reason = "subject: several organisers use this ID. Search for it, then specify one \
-                 of its entries";
+            let reason = "subject: several organisers use this ID. Search for it, then specify one of its entries";
             return Err(Problem::bad_request(reason).into());
         }
         Ok(findings)
@@ -218,7 +213,7 @@ impl CustomerAdmin {
         let search = self.personal_search(|it| caller.can_access(it), query.partner());
         let criterion = query.criterion()?;
         let findings = match &criterion {
-            Criterion::Text(Field::Mail, mail) => search.find_owned(mail, true).await,
+            Criterion::Text(Field::Mail, mail) => search.find_owned(mail, Requester::Staff).await,
             criterion => search.find(criterion).await,
         };
         let mut findings = findings.map_err(problem)?;
@@ -236,10 +231,10 @@ impl CustomerAdmin {
     }
 }
 
-fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::PersonalEntries {
+fn view(findings: &Findings, show: fn(&Person) -> Person) -> PersonalEntries {
     let entries = findings.entries().map(|entry| {
         let (order, place) = entry.order_and_position();
-        responses::PersonalEntry {
+        PersonalEntry {
             entry: entry.id(),
             event_id: entry.event_id,
             partner_id: entry.kept.partner.0,
@@ -254,7 +249,7 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::Personal
     });
     let mut entries = Vec::from_iter(entries);
     for (organiser, records) in &findings.marketing {
-        entries.extend(records.consents.iter().map(|it| responses::PersonalEntry {
+        entries.extend(records.consents.iter().map(|it| PersonalEntry {
             event_id: it.consent.source.event.0,
             partner_id: it.consent.source.partner.0,
             statement: it.wording().into(),
@@ -268,12 +263,12 @@ fn view(findings: &Findings, show: fn(&Person) -> Person) -> responses::Personal
             entries.push(marketing_entry(vec![("organiser".into(), organiser.clone()), ("tag".into(), tag)]));
         }
     }
-    responses::PersonalEntries { entries, incomplete_events: findings.incomplete.iter().copied().collect() }
+    PersonalEntries { entries, incomplete_events: findings.incomplete.iter().copied().collect() }
 }
 
 /// Describes a consent or a tag. It is in no event's vault, so it has no ID and no retention period.
-fn marketing_entry(texts: Vec<(String, String)>) -> responses::PersonalEntry {
-    responses::PersonalEntry {
+fn marketing_entry(texts: Vec<(String, String)>) -> PersonalEntry {
+    PersonalEntry {
         entry: String::new(),
         event_id: 0,
         partner_id: 0,

@@ -55,10 +55,7 @@ impl CustomerAdmin {
         ListReturningBuyers { query }: ListReturningBuyers,
     ) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
-        request.reply(self.returning_buyers(&call.caller, query.names).await?)
-    }
-
-    async fn returning_buyers(&self, caller: &Caller, with_names: bool) -> Answer<Table> {
+        let (caller, with_names) = (&call.caller, query.names);
         if with_names && !caller.role.may(Right::ReadPersonal) {
             return Err(Problem::new(Reason::Forbidden, "names: needs the permission personal:read").into());
         }
@@ -84,7 +81,7 @@ impl CustomerAdmin {
                 if let Some(client) = &client
                     && !numbers.is_empty()
                 {
-                    if refreshed.insert(organiser.clone()) && client.refresh(organiser, true).await.is_err() {
+                    if refreshed.insert(organiser.clone()) && client.refresh(organiser).await.is_err() {
                         behind.insert(organiser.clone());
                     }
                     // Like the other reports, this one needs no leader. It counts an event that lacks customers as missing.
@@ -126,7 +123,7 @@ impl CustomerAdmin {
             row.resize(columns.len(), Cell::Empty);
             row
         }));
-        Ok(blocking(move || Table::new(header, &columns, rows)).await?)
+        request.reply(blocking(move || Table::new(header, &columns, rows)).await?)
     }
 
     async fn add_buyer_names(
@@ -155,9 +152,8 @@ impl CustomerAdmin {
                 for found in read.await.map_err(unavailable)? {
                     if let Some((index, customer)) = wanted.remove(&found.contact.number) {
                         let person = found.person;
-                        rows[index]
-                            .1
-                            .extend([person.name, person.mail, person.phone, id_text(customer)].map(Cell::Text));
+                        let cells = [person.name, person.mail, person.phone, id_text(customer)];
+                        rows[index].1.extend(cells.map(Cell::Text));
                     }
                 }
             }

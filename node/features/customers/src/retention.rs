@@ -86,8 +86,7 @@ impl CustomerAdmin {
                 has_checkouts: false,
             })
         };
-        let work = replica.read_or_cached(read, archived).await;
-        work.map_err(|failure| self.node.read_failed(failure))
+        replica.read_or_cached(read, archived).await.map_err(|failure| self.node.read_failed(failure))
     }
 
     #[tracing::instrument(
@@ -127,8 +126,7 @@ impl CustomerAdmin {
                 let filed = customers.invoices.file_from(&replica, Default::default()).await;
                 filed.map_err(|error| Problem::new(Reason::NoLeader, error.to_string()))?;
             }
-            let expire = Service::ExpireEnvelopes { starts_at_ms };
-            self.node.run_service(event_id, IdempotencyKey(0), expire).await?;
+            self.node.run_service(event_id, IdempotencyKey(0), Service::ExpireEnvelopes { starts_at_ms }).await?;
         }
         let starts_at_ms = self.node.event_entry(event_id)?.starts_at_ms.try_into().unwrap_or(0);
         self.expire_texts(&self.node.leading_replica(event_id)?, starts_at_ms).await
@@ -167,8 +165,7 @@ impl CustomerAdmin {
             return Ok(());
         };
         let now_ms = self.node.confirmed_ms();
-        let expired = self.node.read(&replica, move |host, _| host.expired_booking_texts(now_ms));
-        let numbers = expired.await?;
+        let numbers = self.node.read(&replica, move |host, _| host.expired_booking_texts(now_ms)).await?;
         if !numbers.is_empty() {
             let erase = Service::EraseEnvelopes { numbers };
             self.node.run_for_actor(organiser.sale_id, IdempotencyKey(0), erase).await?;
@@ -198,8 +195,7 @@ impl CustomerAdmin {
             let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some((Vec::new(), None))).await;
             let (orders, rest) = found.map_err(|failure| self.node.read_failed(failure))?;
             if !orders.is_empty() {
-                let command = Service::DropCheckouts { orders };
-                self.node.run_service(event_id, IdempotencyKey(0), command).await?;
+                self.node.run_service(event_id, IdempotencyKey(0), Service::DropCheckouts { orders }).await?;
             }
             next = rest;
         }

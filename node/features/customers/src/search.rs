@@ -101,7 +101,7 @@ impl CustomerAdmin {
         viewer: Option<Viewer>,
     ) -> Answer<Matches> {
         let client = self.customer_client()?;
-        let mut is_complete = client.refresh(organiser, true).await.is_ok();
+        let mut is_complete = client.refresh(organiser).await.is_ok();
         let mut lookup = Lookup::Newest { from, count: PAGE_SIZE as u32 + 1 };
         if query.tag.is_some() || query.subscribed {
             let mut tags = BTreeMap::new();
@@ -153,7 +153,7 @@ impl CustomerAdmin {
 
 fn selection_of(query: &CustomerQuery) -> Result<Option<Selection>, Problem> {
     let text = query.q.trim().to_owned();
-    requests::validate_text("q", &text, false)?;
+    requests::validate_text("q", &text)?;
     if (query.tag.is_some() || query.subscribed) && (!text.is_empty() || query.order_id.is_some()) {
         return Err(Problem::bad_request("tag and subscribed cannot be combined with q or order_id"));
     }

@@ -60,7 +60,7 @@ impl CustomerAdmin {
         if self.customer_viewer(&call.caller).is_some() {
             return Ok(list);
         }
-        let refreshed = client.refresh(organiser, true).await;
+        let refreshed = client.refresh(organiser).await;
         let tags = self.node.query_organiser(organiser, &ListTags).await?;
         let (segments, read) = client.segments(organiser, &tags, None, false).await;
         list.is_complete = refreshed.and(read).is_ok();
@@ -206,7 +206,7 @@ impl CustomerAdmin {
         let all = tags.values().zip(segments).map(|(tag, segment)| CustomerTag {
             name: tag.name.clone(),
             by_staff: loaded.marketing.tags.contains(&tag.name),
-            by_rule: contacts.iter().any(|it| segment.has_buyer(*it)),
+            by_rule: contacts.iter().any(|&(event, number)| segment.has_buyer(event, number)),
         });
         let own = Vec::from_iter(all.filter(|it| it.by_staff || it.by_rule));
         Ok((own, read.is_ok()))
@@ -226,8 +226,8 @@ fn parse_tags(names: &[String]) -> Result<Vec<Tag>, Problem> {
 
 fn parse_rule(rule: &TagRule) -> Result<Rule, Problem> {
     let (product, ticket_type) = (rule.product.trim().to_owned(), rule.ticket_type.trim().to_owned());
-    validate_text("product", &product, false)?;
-    validate_text("ticket_type", &ticket_type, false)?;
+    validate_text("product", &product)?;
+    validate_text("ticket_type", &ticket_type)?;
     Ok(Rule { event: rule.event_id.map(SaleId), series: rule.series_id, ticket: TicketFilter { product, ticket_type } })
 }
 

@@ -136,8 +136,7 @@ impl EventAdmin {
             })
         });
         let (stage, map) = (stage.await?, self.node.read_layout(event_id).await?.map);
-        let plan = blocking(move || serde_json::from_slice(&onsale_plan::write(&map))).await?;
-        let plan = plan.map_err(internal)?;
+        let plan = blocking(move || serde_json::from_slice(&onsale_plan::write(&map))).await?.map_err(internal)?;
         Ok(PlanFile { plan, stage })
     }
 }

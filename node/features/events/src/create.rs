@@ -9,8 +9,9 @@ mod blueprint;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use onsale_actors::SaleHandle;
 use onsale_actors::sale::FreezeState;
-use onsale_admin::refusals::{creation_unfinished, internal, map_change_failed, no_leader, plan_too_large};
+use onsale_admin::refusals::{conflict, creation_unfinished, internal, map_change_failed, no_leader, plan_too_large};
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::{Answer, Caller, NewEvent};
@@ -58,7 +59,11 @@ impl EventAdmin {
             let key = call.key;
             let read = move || match query.name {
                 Some(_) => query.into_event(key, &file),
-                None => parse_json::<requests::CreateEvent<'_>>(&file)?.into_event(key, &file, query.dedupe),
+                None => {
+                    let mut event: requests::CreateEvent<'_> = parse_json(&file)?;
+                    event.dedupe |= query.dedupe;
+                    event.into_event(key, &file)
+                }
             };
             let event = for_caller(blocking(read).await??, call, invited_only)?;
             Ok(created(call, &self.create(event).await?)?)
@@ -71,7 +76,7 @@ impl EventAdmin {
             self.node.require_owner()?;
         }
         if !event.rules.test_mode && event.details.sale_opens_at_ms > 0 {
-            Box::pin(self.node.clear_first_sale()).await?;
+            self.node.clear_first_sale().await?;
         }
         event.details.default_duration_ms = self.node.has_safe_defaults().then_some(defaults::EVENT_DURATION_MS);
         let blueprint = self.build_blueprint(&event).await?;
@@ -110,8 +115,7 @@ impl EventAdmin {
         }
         // An earlier attempt may have created the sale from different input. The seed is a hash of that input.
         let handle = sales.get(SaleId(sale_id)).ok_or_else(no_leader)?;
-        let exported = handle.export().await;
-        let exported = exported.map_err(|failure| self.node.read_failed(failure))?;
+        let exported = handle.export().await.map_err(|failure| self.node.read_failed(failure))?;
         if exported.state.hash_seed != blueprint.hash_seed {
             let difference = "with a different seating plan or different rules";
             return Err(key_reused(sale_id, difference).into());
@@ -167,8 +171,7 @@ impl EventAdmin {
             }
             Ok(())
         };
-        let result = timeout(MAP_DELAY_MAX, finished).await;
-        result.unwrap_or_else(|_| Err(creation_unfinished(event_id)))
+        timeout(MAP_DELAY_MAX, finished).await.unwrap_or_else(|_| Err(creation_unfinished(event_id)))
     }
 
     /// Unfreezes a sale. Every replica replays its commands, except the one that made it freeze.
@@ -176,17 +179,15 @@ impl EventAdmin {
         self.unfreeze(self.node.leading_replica(event_id)?).await
     }
 
-    pub fn unfreeze(&self, handle: onsale_actors::SaleHandle) -> BoxFuture<'_, Answer<()>> {
+    pub fn unfreeze(&self, handle: SaleHandle) -> BoxFuture<'_, Answer<()>> {
         Box::pin(async move {
-            let summary = handle.summary().await;
-            let summary = summary.map_err(|failure| self.node.read_failed(failure))?;
+            let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
             if summary.frozen.is_none() {
-                return Err(Problem::new(Reason::Conflict, "the sale is not frozen").into());
+                return Err(conflict("the sale is not frozen"));
             }
             match self.node.router().sales.unfreeze(&handle).await {
                 ProposalOutcome::Committed { .. } => {
-                    let summary = handle.summary().await;
-                    let summary = summary.map_err(|failure| self.node.read_failed(failure))?;
+                    let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
                     Ok(check_unfrozen(summary.frozen.as_ref())?)
                 }
                 ProposalOutcome::NotLeader { .. } => Err(self.node.redirect_to_leader(handle.group())),
@@ -229,8 +230,7 @@ impl EventAdmin {
                 let groups = emptiest_first(&self.node.event_index());
                 let group = choose_group(&groups, |it| cluster.leader(it).is_some()).await;
                 let group = group.ok_or_else(|| {
-                    let reason = "the cluster has no sale groups yet. Try again shortly";
-                    Problem::new(Reason::NotReady, reason)
+                    Problem::new(Reason::NotReady, "the cluster has no sale groups yet. Try again shortly")
                 })?;
                 let entry = entry(sale_id, group, event);
                 let reserve = Change::ReserveSale(entry.to_reserve_change());
@@ -274,8 +274,7 @@ pub(crate) fn check_organiser(caller: &Caller, organiser: &str) -> Result<(), Pr
         return Ok(());
     }
     let own = caller.organiser.as_deref().unwrap_or_default();
-    let detail = format!("organiser: this key is limited to the events of {own:?}");
-    Err(Problem::new(Reason::Forbidden, detail))
+    Err(Problem::new(Reason::Forbidden, format!("organiser: this key is limited to the events of {own:?}")))
 }
 
 pub(crate) fn created(call: &Call, summary: &responses::EventSummary) -> Result<Reply, Problem> {
@@ -316,9 +315,7 @@ pub(crate) fn entry(sale_id: u64, group: GroupId, event: &NewEvent) -> SaleEntry
 
 /// Unfreezing fails if replaying the earlier commands freezes the sale again.
 fn check_unfrozen(frozen: Option<&FreezeState>) -> Result<(), Problem> {
-    let Some(state) = frozen else {
-        return Ok(());
-    };
+    let Some(state) = frozen else { return Ok(()) };
     let reason = "the sale is still frozen, because replaying its commands failed again. See this \
          node's log for the cause";
     Err(Problem::new(Reason::SaleFrozen, reason).with("frozen", freeze_reason(state)))

@@ -33,7 +33,7 @@ impl EventAdmin {
     pub(crate) async fn store_defaults(&self, sale_id: u64, event: &NewEvent) -> Answer<()> {
         let is_safe = self.node.has_safe_defaults();
         match event.invited_only {
-            Some(false) => self.restrict_sellers(sale_id, false, false).await?,
+            Some(false) => self.admit_all_partners(sale_id, vec![sale_id]).await?,
             Some(true) => self.restrict_new_event(sale_id, true).await?,
             None if is_safe && defaults::is_invited_only(&event.organiser) => {
                 self.restrict_new_event(sale_id, true).await?;
@@ -45,15 +45,12 @@ impl EventAdmin {
             let starts_at_ms = u64::try_from(event.starts_at_ms).unwrap_or(0);
             let (policy, options) = self.node.policy_defaults(&event.organiser).policy(starts_at_ms);
             let set = Service::SetPolicyWithOptions { policy: Arc::new(policy), options: Arc::new(options) };
-            author::scope(
-                None,
-                Box::pin(self.node.run_service(sale_id, onsale_admin::commands::step(event.key, 0x50), set)),
-            )
-            .await?;
+            author::scope(None, self.node.run_service(sale_id, onsale_admin::commands::step(event.key, 0x50), set))
+                .await?;
         }
         if is_safe {
             // Tickets that are sold before the event has a secret would get numbers that anybody can compute.
-            author::scope(None, Box::pin(self.box_office.ensure_secret(sale_id, event.key))).await?;
+            author::scope(None, self.box_office.ensure_secret(sale_id, event.key)).await?;
         }
         Ok(())
     }

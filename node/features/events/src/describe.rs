@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::Answer;
+use onsale_api::call::{Answer, EventChange};
 use onsale_api::operations::events::lifecycle::DeleteEvent;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses;
@@ -25,22 +25,16 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    /// Stores an event's description. Without `sets_zone`, it sends an empty time zone, which tells the cluster map to
-    /// keep its current one. That may be newer than the zone in `entry`, because a catalogue listing can also change
-    /// it.
-    pub(crate) async fn store_description(
-        &self,
-        mut entry: SaleEntry,
-        sets_zone: bool,
-        takes_over_orders: bool,
-    ) -> Answer<()> {
-        Box::pin(self.add_past_period(&mut entry, takes_over_orders)).await?;
-        if !sets_zone {
+    /// Stores an event's description. Unless `change` sets the time zone, the cluster map keeps its own, which a
+    /// catalogue listing may have changed since `entry` was read.
+    pub(crate) async fn store_description(&self, mut entry: SaleEntry, change: &EventChange) -> Answer<()> {
+        Box::pin(self.add_past_period(&mut entry, change.takes_over_orders)).await?;
+        if change.details.time_zone.is_none() {
             entry.details.zone.clear();
         }
         let (event_id, had_organiser) = (entry.sale_id, !self.node.event_entry(entry.sale_id)?.organiser.is_empty());
-        let describe = Box::pin(self.node.change_map(Change::DescribeSale(entry.to_describe_change())));
-        let choice = takes_over_orders.then_some("the new organiser pays the refunds of earlier orders");
+        let describe = self.node.change_map(Change::DescribeSale(entry.to_describe_change()));
+        let choice = change.takes_over_orders.then_some("the new organiser pays the refunds of earlier orders");
         self.node.choose_unsafely(&entry.organiser, choice.as_slice(), describe).await?;
         // An event that gets its first organiser before it has sold anything gets that organiser's default too.
         if !had_organiser
@@ -87,9 +81,7 @@ impl EventAdmin {
             match sales.delete(&handle).await {
                 // The sale decides when it applies the entry. If it still exists afterwards, it has refused.
                 ProposalOutcome::Committed { .. } if sales.get(sale).is_none() => {}
-                ProposalOutcome::Committed { .. } => {
-                    return Err(self.explain_refusal(event_id).await?.into());
-                }
+                ProposalOutcome::Committed { .. } => return Err(self.explain_refusal(event_id).await?.into()),
                 ProposalOutcome::NotLeader { .. } => return Err(self.node.redirect_to_leader(group)),
                 ProposalOutcome::DiskFull => {
                     let reason = "the disk of the group's leader is full, so no changes were made. Free \
@@ -120,17 +112,11 @@ impl EventAdmin {
         let responses::EventSummary { phase, holds, orders, frozen, .. } = self.summary(event_id).await?;
         let is_busy = |sale: &onsale_domain::Sale, _| !sale.protocol().is_idle();
         let reason = if frozen.is_some() {
-            "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl \
-             events release`"
-                .into()
+            "cannot delete the event: its sale is frozen. Unfreeze it with `onsale ctl events release`".into()
         } else if orders > 0 {
-            "cannot delete the event: it has orders. To end its sale, use `onsale ctl \
-             events close`"
-                .into()
+            "cannot delete the event: it has orders. To end its sale, use `onsale ctl events close`".into()
         } else if phase == "open" || phase == "paused" {
-            "cannot delete the event: it is on sale. Close it first with `onsale ctl events \
-             close`"
-                .into()
+            "cannot delete the event: it is on sale. Close it first with `onsale ctl events close`".into()
         } else if self.node.query(event_id, |sale, _| matches!(sale.phase(), Phase::Open | Phase::Paused)).await? {
             // The summary's phase accounts for the sales window, but the stored phase does not.
             "cannot delete the event: only its sales window keeps it off sale. Close it first with `onsale ctl events \

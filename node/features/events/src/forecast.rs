@@ -29,12 +29,11 @@ impl EventAdmin {
     fn forecast_state(&self, event_id: u64) -> Answer<State> {
         self.node.leading_replica(event_id)?;
         let state = self.node.parts.forecasts.state(SaleId(event_id));
-        let state = state.ok_or_else(|| {
+        state.ok_or_else(|| {
             let reason = "this node has just become the sale's leader and has no statistics for it \
                  yet. Try again shortly";
-            Problem::new(Reason::NotReady, reason)
-        })?;
-        Ok(state)
+            Problem::new(Reason::NotReady, reason).into()
+        })
     }
 
     async fn get_forecast(&self, _: &Call, GetForecast { event_id }: GetForecast) -> Answer<responses::Forecast> {
@@ -46,15 +45,12 @@ impl EventAdmin {
         call: &Call,
         ProposePrices { event_id, body }: ProposePrices,
     ) -> Answer<responses::PriceProposal> {
-        let key = call.key;
         let categories = body.into_categories()?;
         let state = self.forecast_state(event_id)?;
         let proposed = PricingInputs::of(&state).and_then(|inputs| OneStepPricer.propose(&inputs, &categories));
         let (reason, suggestions) = match proposed {
             Ok(proposed) => proposed,
-            Err(error @ NoProposal::Unusable(_)) => {
-                return Err(Problem::bad_request(error.to_string()).into());
-            }
+            Err(error @ NoProposal::Unusable(_)) => return Err(Problem::bad_request(error.to_string()).into()),
             Err(reason) => {
                 return Ok(responses::PriceProposal {
                     event_id,
@@ -65,11 +61,11 @@ impl EventAdmin {
             }
         };
         let categories = suggestions.iter().map(suggestion).collect();
-        let proposal = Proposal { id: key.0, made_at_ms: self.node.now_ms(), why: reason, suggestions };
+        let proposal = Proposal { id: call.key.0, made_at_ms: self.node.now_ms(), why: reason, suggestions };
         self.proposals.put(SaleId(event_id), proposal);
         Ok(responses::PriceProposal {
             event_id,
-            proposal_id: Some(id_text(key.0)),
+            proposal_id: Some(id_text(call.key.0)),
             why: reason.text().into(),
             categories,
         })
@@ -131,10 +127,8 @@ impl EventAdmin {
         suggestions: &[Suggestion],
     ) -> Answer<Option<u32>> {
         let handle = self.node.leading_replica(event_id)?;
-        let stored = handle.read(|sale| sale.price_list()).await;
-        let Some((_, stored)) = stored.map_err(|failure| self.node.read_failed(failure))? else {
-            return Ok(None);
-        };
+        let read = || self.node.read(&handle, |sale, _| sale.price_list());
+        let Some((_, stored)) = read().await? else { return Ok(None) };
         let suggestions = suggestions.to_vec();
         let changed = self.node.parse(event_id, move || {
             let parsed = PriceList::read_stored(&stored.source, timestamp::parse).map_err(internal)?;
@@ -144,14 +138,11 @@ impl EventAdmin {
                 to: item.proposed,
             });
             let changes: Vec<Change<'_>> = changes.collect();
-            let changed = parsed.change(&stored.source, &changes);
-            changed.map_err(|reason| Problem::new(Reason::Conflict, reason.to_string()))
+            parsed.change(&stored.source, &changes).map_err(|reason| Problem::new(Reason::Conflict, reason.to_string()))
         });
         let changed = changed.await??;
         self.set_prices(caller, event_id, key, changed.as_bytes()).await?;
-        let current = handle.read(|sale| sale.price_list()).await;
-        let current = current.map_err(|failure| self.node.read_failed(failure))?;
-        Ok(current.map(|(version, _)| version))
+        Ok(read().await?.map(|(version, _)| version))
     }
 
     async fn list_recommendations(
@@ -164,8 +155,8 @@ impl EventAdmin {
         let index = self.box_office.index()?;
         let pseudonym_key = random().map_err(internal)?;
         let sale = SaleId(event_id);
-        let scope = (call.caller.tenant(), self.box_office.visible_event_ids(&call.caller));
-        let found = self.recommendations.of(scope, sale, usize::MAX, index, &pseudonym_key);
+        let (organiser, events) = (call.caller.tenant(), self.box_office.visible_event_ids(&call.caller));
+        let found = self.recommendations.of(organiser, events, sale, usize::MAX, index, &pseudonym_key);
         let found = found.await.map_err(onsale_box_office::search::query_problem)?;
         let map = self.node.map();
         let visible = found.recommendations.iter().filter_map(|item| {
@@ -212,8 +203,7 @@ fn forecast(event_id: u64, state: &State) -> responses::Forecast {
     };
     let sold_in = |horizon_index: usize| {
         let outlook = outlook.as_ref()?;
-        let sold = outlook.sold_at.get(horizon_index).copied().flatten();
-        sold.map(seats)
+        outlook.sold_at.get(horizon_index).copied().flatten().map(seats)
     };
     let note = match outlook {
         Some(_) => format!("made {age_s:.0} s ago"),

@@ -74,8 +74,7 @@ impl Funding {
 
     pub(crate) fn check_policy(&self, new: &Policy) -> Result<(), Problem> {
         let ids = |policy: &Policy| -> BTreeSet<String> {
-            let funded = policy.platform_pays.iter();
-            funded.map(|id| id.to_ascii_lowercase()).collect()
+            policy.platform_pays.iter().map(|id| id.to_ascii_lowercase()).collect()
         };
         if ids(new) != ids(&self.policy) {
             let reason = format!(
@@ -110,8 +109,7 @@ impl Funding {
     }
 
     fn rules(&self) -> impl Iterator<Item = RuleRef<'_>> {
-        let funded = self.policy.platform_pays.iter();
-        funded.filter_map(|id| RuleRef::find(self.list()?, id))
+        self.policy.platform_pays.iter().filter_map(|id| RuleRef::find(self.list()?, id))
     }
 }
 
@@ -134,8 +132,7 @@ fn refuse_uncapped(id: &str, action: &str) -> Problem {
 fn check_funded_rules(funded: &[String], old: Option<&List>, new: &List) -> Result<(), Problem> {
     for new in funded.iter().filter_map(|id| RuleRef::find(new, id)) {
         let id = &new.limits.id;
-        let old = old.and_then(|old| RuleRef::find(old, id));
-        let old = old.ok_or_else(|| refuse(id, "add it"))?;
+        let old = old.and_then(|old| RuleRef::find(old, id)).ok_or_else(|| refuse(id, "add it"))?;
         if let Some(action) = changed_terms(old, new) {
             return Err(refuse(id, action));
         }
@@ -251,8 +248,7 @@ impl<'a> RuleRef<'a> {
 
     /// Returns the highest tax rate of the rule's ticket types in parts per million, or 0 if prices include tax.
     fn added_tax_ppm(self) -> u32 {
-        let highest = self.types().map(|(_, kind)| kind.tax_ppm).max();
-        highest.filter(|_| !self.list.taxes.included).unwrap_or(0)
+        self.types().map(|(_, kind)| kind.tax_ppm).max().filter(|_| !self.list.taxes.included).unwrap_or(0)
     }
 
     /// Returns the IDs of the rules in its `best_of` group, of which only the best applies.
@@ -286,8 +282,7 @@ impl<'a> RuleRef<'a> {
     fn renumbered(self, like: &List) -> Rule {
         let renumber = |index: &mut u16| {
             let id = &self.list.types[usize::from(*index)].id;
-            let mut types = like.types.iter();
-            let at = types.position(|other| other.id.eq_ignore_ascii_case(id));
+            let at = like.types.iter().position(|other| other.id.eq_ignore_ascii_case(id));
             *index = at.map_or(u16::MAX, |at| at as u16);
         };
         let mut rule = self.rule.clone();

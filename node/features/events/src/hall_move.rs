@@ -105,7 +105,7 @@ impl EventAdmin {
         }
 
         let new_policy = prepared.command.policy.as_ref().map_or(&policy, |it| &it.policy);
-        let mut warnings = matching.warnings(&prepared.merged.seat_map, (&policy, new_policy), prices.as_deref());
+        let mut warnings = matching.warnings(&prepared.merged.seat_map, &policy, new_policy, prices.as_deref());
         warnings.extend((blocked > 0).then(|| message!("move.blocked", blocked)));
         warnings.extend(self.silence_warning(event_id).await?);
         let (map, blocked) = (prepared.merged.seat_map, prepared.merged.blocked);
@@ -125,8 +125,7 @@ impl EventAdmin {
                 warnings,
             }
         };
-        let proposal = self.node.parse(event_id, describe).await?;
-        Ok(proposal)
+        Ok(self.node.parse(event_id, describe).await?)
     }
 
     async fn completed_move(&self, event_id: u64, plan_version: u32) -> Answer<HallMove> {

@@ -74,8 +74,7 @@ impl EventAdmin {
         let id = id_text(hall_id.0);
         // An existing hall keeps its owner, whichever organiser the request names.
         let (query, named) = (halls::GetHall { id: id.clone() }, hall.organiser.take());
-        let likely = call.caller.organiser.as_deref().or(named.as_deref());
-        let likely = likely.unwrap_or_default().to_owned();
+        let likely = call.caller.organiser.as_deref().or(named.as_deref()).unwrap_or_default().to_owned();
         let stored = self.node.read_records(&likely, &query, Freshness::PreferLatest);
         let owner = if stored.await?.is_some() {
             likely

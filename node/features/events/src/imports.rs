@@ -15,9 +15,11 @@ use onsale_api::operations::events::members::ImportMembers;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::promo_codes::CodeFile;
 use onsale_api::text::id_text;
+use onsale_auth::secret::random;
 use onsale_core::ids::{ChannelId, IdempotencyKey, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored;
+use onsale_delivery::links;
 use onsale_domain::Sale;
 use onsale_domain::customers::NodeCall;
 use onsale_engine::privacy_search::verified_master_keys;
@@ -25,6 +27,7 @@ use onsale_engine::season::{OtherEvents, SaleAccess};
 use onsale_imports::{Changes, Event, File, Performance, Seller};
 use onsale_map::{SaleEntry, SaleState};
 use onsale_sheets::mapping::Mappings;
+use tokio::time::sleep;
 
 use crate::EventAdmin;
 
@@ -78,8 +81,7 @@ impl EventAdmin {
         bytes: Bytes,
     ) -> Answer<ImportReport> {
         // Check this before parsing, because a client waits for a long import by repeating its request.
-        let no_import = self.node.query(event_id, |sale, _| sale.check_no_import());
-        no_import.await?.map_err(Problem::rejected)?;
+        self.node.query(event_id, |sale, _| sale.check_no_import()).await?.map_err(Problem::rejected)?;
         let (performances, zone) = (self.related_performances(event_id)?, self.node.zone(event_id));
         let (kind, as_gift_cards, now_ms) = (query.kind, query.gift_cards, self.node.now_ms());
         let organiser = self.node.event_entry(event_id)?.organiser;
@@ -97,14 +99,9 @@ impl EventAdmin {
         if kind == ImportKind::Vouchers {
             file = self.find_issued_vouchers(event_id, file, as_gift_cards).await?;
         }
-        // Buyers' details are stored encrypted. Check that every event in the file accepts this node's master key.
-        let master = verified_master_keys(Arc::clone(self.node.router()) as _).await.map_err(Problem::rejected)?;
-        let mut events = Vec::new();
+        let (seller, mut events) = (self.import_seller().await?, Vec::new());
         for performance in file.events() {
-            let event = self.copy_for_import(performance).await?;
-            let vault = event.sale.vault();
-            vault.check_master(master.id()).map_err(Problem::rejected)?;
-            events.push(event);
+            events.push(self.copy_for_import(performance, &seller).await?);
         }
         // A season code is derived from the ticket secret of the season ticket's first event.
         let has_cards = kind == ImportKind::SeasonTickets;
@@ -112,12 +109,6 @@ impl EventAdmin {
             .filter(|it| has_cards && it.sale.ticket_secret().is_none())
             .map(|it| it.performance.event_id);
         let without_secret = Vec::from_iter(without_secret);
-        // The shop shows buyers only its own orders, so imported orders belong to it.
-        let seller = Seller {
-            partner: PartnerId(onsale_delivery::links::ID.into()),
-            channel: ChannelId(onsale_delivery::links::ID),
-            master,
-        };
         let check = move || onsale_imports::check(file, events, seller);
         let (mut report, changes) = self.node.parse(event_id, check).await??;
         // A dry run only reports. A real import is refused if the report has errors.
@@ -125,7 +116,7 @@ impl EventAdmin {
             report.must_be_clean()?;
             self.save_import_mapping(&organiser, &mappings, &report).await?;
             for id in without_secret {
-                let secret = onsale_auth::secret::random().map_err(internal)?;
+                let secret = random().map_err(internal)?;
                 let set = onsale_domain::command::Command::SetTicketSecret { secret };
                 self.node.command(id, onsale_admin::commands::step(key, 1), set).await?;
             }
@@ -147,16 +138,9 @@ impl EventAdmin {
         ImportMembers { event_id, query, file: bytes }: ImportMembers,
     ) -> Answer<ImportReport> {
         self.node.fresh_replica(event_id).await?;
-        let master = verified_master_keys(Arc::clone(self.node.router()) as _).await.map_err(Problem::rejected)?;
+        let seller = self.import_seller().await?;
         let performance = Performance { event_id, name: self.node.event_entry(event_id)?.name, starts_at: None };
-        let event = self.copy_for_import(performance).await?;
-        let vault = event.sale.vault();
-        vault.check_master(master.id()).map_err(Problem::rejected)?;
-        let seller = Seller {
-            partner: PartnerId(onsale_delivery::links::ID.into()),
-            channel: ChannelId(onsale_delivery::links::ID),
-            master,
-        };
+        let event = self.copy_for_import(performance, &seller).await?;
         let (is_preview, zone, now_ms) = (query.preview, self.node.zone(event_id), self.node.now_ms());
         let organiser = self.node.event_entry(event_id)?.organiser;
         let mappings = Arc::new(self.node.mappings(&organiser, query.mapping.as_deref()).await?);
@@ -224,7 +208,7 @@ impl EventAdmin {
         let client = self.customers.customer_client()?;
         let unavailable =
             |_| Problem::new(Reason::NoLeader, onsale_units::message!("import.unavailable")).with("event_id", event_id);
-        client.ask_event(event_id, call).await.map_err(unavailable)
+        client.ask_event(SaleId(event_id), call).await.map_err(unavailable)
     }
 
     /// Returns the other events with the same organiser and mode that had not ended at a time.
@@ -246,7 +230,7 @@ impl EventAdmin {
             if !matches!(is_waiting.await, Ok(true)) {
                 return;
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
     }
 
@@ -265,7 +249,7 @@ impl EventAdmin {
         }
         if let Some(target) = target {
             // A dry run needs the permission too, because its counts would reveal which codes exist.
-            let locked = self.lock_target_codes(caller, event_id, (target.kind, &target.id)).await?;
+            let locked = self.lock_target_codes(caller, event_id, target.kind, &target.id).await?;
             // If no code is new, drop the key. That makes `add_codes` a dry run, which writes nothing.
             let key = key.filter(|_| report.added > 0);
             self.add_codes(locked, key, move || Ok(CodeFile { codes, ..CodeFile::default() })).await?;
@@ -294,9 +278,15 @@ impl EventAdmin {
         }
     }
 
+    /// The shop shows buyers only its own orders, so imported orders belong to it.
+    async fn import_seller(&self) -> Result<Seller, Problem> {
+        let master = verified_master_keys(Arc::clone(self.node.router()) as _).await.map_err(Problem::rejected)?;
+        Ok(Seller { partner: PartnerId(links::ID.into()), channel: ChannelId(links::ID), master })
+    }
+
     /// Copies a sale for validation. A follower's copy is enough, because each item is checked again when it is
     /// applied.
-    async fn copy_for_import(&self, performance: Performance) -> Answer<Event> {
+    async fn copy_for_import(&self, performance: Performance, seller: &Seller) -> Answer<Event> {
         let replica = self.node.replica(performance.event_id).map_err(|refusal| match refusal {
             Refusal::Elsewhere { .. } => {
                 let reason = "one node needs a current replica of every performance in the file. Try again, import one \
@@ -307,13 +297,14 @@ impl EventAdmin {
         })?;
         let map = self.node.seat_names(&replica).await?;
         let sale = self.node.read(&replica, |sale, _| Sale::clone(sale)).await?;
+        // Buyers' details are stored encrypted, so the event must accept this node's master key.
+        sale.vault().check_master(seller.master.id()).map_err(Problem::rejected)?;
         Ok(Event { performance, sale, map })
     }
 
     /// Returns once this node's replicas have applied or aborted the import, with its ID.
     async fn commit_import(&self, changes: Changes) -> Answer<u128> {
-        let id = onsale_auth::secret::random().map_err(internal)?;
-        let id = u128::from_le_bytes(id);
+        let id = u128::from_le_bytes(random().map_err(internal)?);
         let access =
             Arc::new(SaleAccess { gateway: self.node.parts.gateway.clone(), cluster: self.node.parts.cluster.clone() });
         let mut event_ids = Vec::new();
@@ -343,7 +334,7 @@ impl EventAdmin {
                     is_committed = outcome;
                     break;
                 }
-                tokio::time::sleep(POLL_INTERVAL).await;
+                sleep(POLL_INTERVAL).await;
             }
         }
         result?;

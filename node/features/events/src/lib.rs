@@ -45,6 +45,7 @@ use std::sync::Arc;
 
 use onsale_admin::LocalNode;
 use onsale_admin::routes::Routes;
+use onsale_api::call::Answer;
 use onsale_auth::shares::TenantSemaphore;
 use onsale_box_office::BoxOfficeAdmin;
 use onsale_customers::CustomerAdmin;
@@ -54,7 +55,7 @@ use onsale_engine::recommend::{AlsoBought, Recommendations};
 use onsale_messages::MessageAdmin;
 use onsale_money::MoneyAdmin;
 use onsale_team::TeamAdmin;
-use tokio::sync::Semaphore;
+use tokio::sync::{OwnedMutexGuard, Semaphore};
 
 pub struct EventAdmin {
     node: Arc<LocalNode>,
@@ -98,6 +99,12 @@ impl EventAdmin {
             catalogue: Default::default(),
             rehearsals: TenantSemaphore::new(rehearsal::CONCURRENCY),
         }
+    }
+
+    /// Takes an event's lock, or redirects to its leader.
+    async fn lock_at_leader(&self, event_id: u64) -> Answer<OwnedMutexGuard<()>> {
+        self.node.leading_replica(event_id)?;
+        Ok(self.node.event_locks.lock(event_id).await)
     }
 }
 

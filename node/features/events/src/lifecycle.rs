@@ -1,11 +1,11 @@
 //! Opens, pauses and closes an event's sale, and sets its rules and its note.
 
-use onsale_admin::refusals::minimum_quotas_problem;
+use onsale_admin::refusals::{conflict, minimum_quotas_problem};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::events::lifecycle::{CloseSale, OpenSale, PauseSale, ReopenSale, ResumeSale, SetNote};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses;
+use onsale_api::responses::Applied;
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::rules::SaleRules;
 use onsale_domain::command::Command;
@@ -22,36 +22,36 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    async fn pause_sale(&self, call: &Call, PauseSale { event_id }: PauseSale) -> Answer<responses::Applied> {
+    async fn pause_sale(&self, call: &Call, PauseSale { event_id }: PauseSale) -> Answer<Applied> {
         self.node.command(event_id, call.key, Command::PauseSale).await
     }
 
-    async fn resume_sale(&self, call: &Call, ResumeSale { event_id }: ResumeSale) -> Answer<responses::Applied> {
+    async fn resume_sale(&self, call: &Call, ResumeSale { event_id }: ResumeSale) -> Answer<Applied> {
         self.node.command(event_id, call.key, Command::ResumeSale).await
     }
 
-    async fn close_sale(&self, call: &Call, CloseSale { event_id }: CloseSale) -> Answer<responses::Applied> {
+    async fn close_sale(&self, call: &Call, CloseSale { event_id }: CloseSale) -> Answer<Applied> {
         self.node.command(event_id, call.key, Command::CloseSale).await
     }
 
-    async fn reopen_sale(&self, call: &Call, ReopenSale { event_id }: ReopenSale) -> Answer<responses::Applied> {
+    async fn reopen_sale(&self, call: &Call, ReopenSale { event_id }: ReopenSale) -> Answer<Applied> {
         self.node.command(event_id, call.key, Command::ReopenSale).await
     }
 
-    async fn set_note(&self, call: &Call, SetNote { event_id, body }: SetNote) -> Answer<responses::Applied> {
+    async fn set_note(&self, call: &Call, SetNote { event_id, body }: SetNote) -> Answer<Applied> {
         let note = body.into_text()?;
         self.node.command(event_id, call.key, Command::SetNote { note: &note }).await
     }
 
     /// Puts an event on sale, unless it is scheduled to open later.
-    async fn open_sale(&self, call: &Call, OpenSale { event_id, query }: OpenSale) -> Answer<responses::Applied> {
+    async fn open_sale(&self, call: &Call, OpenSale { event_id, query }: OpenSale) -> Answer<Applied> {
         let opens_ms = self.node.event_entry(event_id)?.details.sale_opens_at_ms;
         if opens_ms > self.node.confirmed_ms() as i64 {
             let reason = format!(
                 "the sale opens by itself at {}. To open it earlier, change or remove its sale_opens_at",
                 self.node.zone(event_id).format_time(opens_ms)
             );
-            return Err(Problem::new(Reason::Conflict, reason).into());
+            return Err(conflict(reason));
         }
         self.require_created(event_id).await?;
         self.check_room_is_open(event_id).await?;
@@ -75,17 +75,11 @@ impl EventAdmin {
     }
 
     /// Replaces the sale's rules, except for its test mode.
-    pub(crate) async fn set_rules(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        rules: SaleRules,
-    ) -> Answer<responses::Applied> {
+    pub(crate) async fn set_rules(&self, event_id: u64, key: IdempotencyKey, rules: SaleRules) -> Answer<Applied> {
         let test_mode = self.node.event_entry(event_id)?.test_mode;
         let rules = SaleRules { test_mode, ..rules };
         self.check_floors(event_id, &rules).await?;
-        let set = Command::SetRules(Box::new(rules));
-        self.node.command(event_id, key, set).await
+        self.node.command(event_id, key, Command::SetRules(Box::new(rules))).await
     }
 
     /// Checks that the channels' minimum quotas fit the venue. The sale checks this too, but its error has no numbers.

@@ -52,7 +52,7 @@ impl EventAdmin {
         let (event, key) = (SaleId(event_id), IdempotencyKey(0));
         self.node.run_for_organiser(&entry.organiser, key, Service::ListMembershipPlan { event }).await?;
         let change = MembershipChange::Plan { plan };
-        let set = Box::pin(self.node.run_service(event_id, key, Service::ChangeMemberships { change }));
+        let set = self.node.run_service(event_id, key, Service::ChangeMemberships { change });
         self.node.choose_unsafely(&entry.organiser, choice.as_slice(), set).await
     }
 }

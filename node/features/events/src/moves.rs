@@ -1,13 +1,14 @@
 //! Moves an event or an organiser to another Raft group at an operator's request.
 
 use futures::future::BoxFuture;
+use onsale_actors::SaleHandle;
 use onsale_actors::moves::{MoveFailure, MoveStats};
 use onsale_admin::refusals::map_change_failed;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::events::moves::MoveEvent;
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses;
+use onsale_api::responses::Moved;
 use onsale_core::ids::SaleId;
 use onsale_map::{GroupId, MoveStage, ROOT_GROUP};
 
@@ -19,7 +20,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 
 impl EventAdmin {
     /// Moves an event. This is idempotent: an event that is already in the group stays there.
-    async fn move_event(&self, _: &Call, MoveEvent { event_id, body }: MoveEvent) -> Answer<responses::Moved> {
+    async fn move_event(&self, _: &Call, MoveEvent { event_id, body }: MoveEvent) -> Answer<Moved> {
         self.check_target(body.group)?;
         self.require_created(event_id).await?;
         self.move_actor(&self.node.leading_replica(event_id)?, body.group).await
@@ -28,28 +29,17 @@ impl EventAdmin {
     pub fn check_target(&self, to: GroupId) -> Answer<()> {
         self.node.check_group(to)?;
         if to == ROOT_GROUP {
-            let reason = "group: the root group cannot hold events. Choose another from `onsale ctl \
-                 groups list`";
+            let reason = "group: the root group cannot hold events. Choose another from `onsale ctl groups list`";
             return Err(Problem::bad_request(reason).into());
         }
         Ok(())
     }
 
-    pub fn move_actor<'a>(
-        &'a self,
-        replica: &'a onsale_actors::SaleHandle,
-        to: GroupId,
-    ) -> BoxFuture<'a, Answer<responses::Moved>> {
+    pub fn move_actor<'a>(&'a self, replica: &'a SaleHandle, to: GroupId) -> BoxFuture<'a, Answer<Moved>> {
         Box::pin(async move {
             let (event_id, from) = (replica.id().0, replica.group());
-            let unmoved = responses::Moved {
-                event_id,
-                from_group: from,
-                to_group: to,
-                pause_ms: None,
-                copied_bytes: 0,
-                paused_bytes: 0,
-            };
+            let unmoved =
+                Moved { event_id, from_group: from, to_group: to, pause_ms: None, copied_bytes: 0, paused_bytes: 0 };
             // A replica that proves its leadership owns the event, even if this node's map is stale.
             if from == to {
                 let proof = async { replica.read_barrier().await.and(replica.read(|_| ()).await) };
@@ -60,7 +50,7 @@ impl EventAdmin {
                 return Ok(unmoved);
             }
             match self.node.parts.mover.move_sale(SaleId(event_id), to).await {
-                Ok(MoveStats { from, pause, copied_bytes, paused_bytes }) => Ok(responses::Moved {
+                Ok(MoveStats { from, pause, copied_bytes, paused_bytes }) => Ok(Moved {
                     from_group: from,
                     pause_ms: pause.map(|pause| pause.as_millis() as u64),
                     copied_bytes,

@@ -28,15 +28,13 @@ fn closed_until_ms(sale: &Sale) -> u64 {
 }
 
 fn has_unpaid_invoice(sale: &Sale) -> bool {
-    let all = sale.extensions().invoices.values();
-    let mut latest = all.filter_map(|filed| filed.documents.last());
+    let mut latest = sale.extensions().invoices.values().filter_map(|filed| filed.documents.last());
     latest.any(|it| !it.is_credit_note && sale.is_awaited(it.order))
 }
 
 /// Returns whether a refund could still need a credit note for an invoice or a receipt.
 fn has_refundable_invoice(sale: &Sale) -> bool {
-    let all = sale.extensions().invoices.values();
-    let mut latest = all.filter_map(|filed| filed.documents.last());
+    let mut latest = sale.extensions().invoices.values().filter_map(|filed| filed.documents.last());
     latest.any(|it| sale.order(it.order).is_some() && sale.refundable(it.order) != Ok(0))
 }
 
@@ -48,15 +46,16 @@ fn has_refundable_order(sale: &Sale) -> bool {
 fn obstacle(sale: &Sale, leaves_cash_behind: bool, takes_over_orders: bool) -> Option<&'static str> {
     let mut debtors =
         sale.debts().filter_map(|debt| Some(sale.refunding_counter(debt.order?).unwrap_or(debt.partner?)));
+    let leaves_cash_behind = leaves_cash_behind && !sale.rules().test_mode;
     if sale.has_gift_cards() {
         Some("it has sold or accepted its organiser's gift cards. Create a new event instead")
-    } else if leaves_cash_behind && debtors.any(|it| counter_of(it).0 == 0) && !sale.rules().test_mode {
+    } else if leaves_cash_behind && debtors.any(|it| counter_of(it).0 == 0) {
         Some("its counter still owes refunds. Pay them first: see `onsale ctl money owed`")
-    } else if leaves_cash_behind && has_unpaid_invoice(sale) && !sale.rules().test_mode {
+    } else if leaves_cash_behind && has_unpaid_invoice(sale) {
         Some("it has unpaid invoices. Wait for their bank transfers, or cancel them")
-    } else if leaves_cash_behind && has_refundable_invoice(sale) && !sale.rules().test_mode {
+    } else if leaves_cash_behind && has_refundable_invoice(sale) {
         Some("its organiser has invoiced orders, and must also book their refunds. Create a new event instead")
-    } else if leaves_cash_behind && !takes_over_orders && !sale.rules().test_mode && has_refundable_order(sale) {
+    } else if leaves_cash_behind && !takes_over_orders && has_refundable_order(sale) {
         Some(
             "it has paid orders, whose refunds the new organiser would pay without having their revenue. Create a new \
              event, or if both agree, run `onsale ctl events change --organiser NAME --take-over-orders`",
@@ -108,9 +107,7 @@ impl EventAdmin {
     pub(crate) async fn fix_closed_periods(&self, event_id: u64) -> Answer<()> {
         let until_ms = self.node.query(event_id, |sale, _| closed_until_ms(sale)).await?;
         let mut entry = self.node.event_entry(event_id)?;
-        let Some(period) = self.node.past_period(&entry, until_ms) else {
-            return Ok(());
-        };
+        let Some(period) = self.node.past_period(&entry, until_ms) else { return Ok(()) };
         entry.details.past.push(period);
         self.node.change_map(Change::DescribeSale(entry.to_describe_change())).await
     }

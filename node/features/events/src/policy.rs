@@ -10,7 +10,8 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::debt_kind::DebtKind;
 use onsale_api::operations::events::after_sale::{CancelEvent, GetPolicy, GetReturns, SetPolicy};
 use onsale_api::problem::Problem;
-use onsale_api::{policy_file, price_list, responses, stored_policy, timestamp};
+use onsale_api::responses::{Applied, PolicyFile, Returns};
+use onsale_api::{policy_file, price_list, stored_policy, timestamp};
 use onsale_core::ids::{IdempotencyKey, PartnerId};
 use onsale_core::price::List;
 use onsale_delivery::dispatcher::mail_servers::STORED_SERVER;
@@ -21,11 +22,13 @@ use onsale_domain::event::options::EventOptions;
 use onsale_domain::event::policy::Policy;
 use onsale_domain::sale::after_sale::EventStatus;
 use onsale_map::SaleEntry;
+use onsale_money::bank_transfers::qr_iban_problem;
 use onsale_money::ledger::debts::DebtTotals;
 use onsale_post::DestinationConfig;
+use onsale_prices::Currency;
 use onsale_prices::policy::{EntryChange, PolicyContext};
 use onsale_proto::channel::v1::SeatMap;
-use onsale_units::Message;
+use onsale_units::{Message, message};
 
 use crate::EventAdmin;
 use crate::prices::reject_redacted;
@@ -35,6 +38,13 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
     routes.add(EventAdmin::upload_policy);
     routes.add(EventAdmin::cancel_event);
     routes.add(EventAdmin::get_returns);
+}
+
+/// Whether a new policy is a whole file, or an edit of the current one.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(crate) enum Origin {
+    File,
+    Edit,
 }
 
 /// Refuses to add a destination that would get every partner's orders by omission. An event keeps those that it has.
@@ -63,26 +73,26 @@ fn locked_out_section(sale: &Sale, new: &Policy, is_file: bool, now_ms: u64) -> 
 }
 
 impl EventAdmin {
-    async fn get_returns(&self, _: &Call, GetReturns { event_id }: GetReturns) -> Answer<responses::Returns> {
+    async fn get_returns(&self, _: &Call, GetReturns { event_id }: GetReturns) -> Answer<Returns> {
         self.returns(event_id).await
     }
 
+    pub(crate) async fn current_policy(&self, event_id: u64) -> Answer<Arc<Policy>> {
+        self.node.query(event_id, |sale, _| Arc::clone(sale.policy())).await
+    }
+
     /// Returns the policy's file, without its referral codes unless the caller may read them.
-    async fn get_policy(&self, call: &Call, GetPolicy { event_id }: GetPolicy) -> Answer<responses::PolicyFile> {
-        let policy = self.node.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
+    async fn get_policy(&self, call: &Call, GetPolicy { event_id }: GetPolicy) -> Answer<PolicyFile> {
+        let policy = self.current_policy(event_id).await?;
         let mut source = stored_policy::convert_text(&policy.source);
         if !call.caller.reads_codes() {
             source = self.node.parse(event_id, move || onsale_prices::redact(&source)).await?;
         }
-        Ok(responses::PolicyFile { source })
+        Ok(PolicyFile { source })
     }
 
     /// Works like `set_policy` for a file that somebody wrote. Allowing exchanges must not end refunds by omission.
-    async fn upload_policy(
-        &self,
-        call: &Call,
-        SetPolicy { event_id, query, file }: SetPolicy,
-    ) -> Answer<responses::Applied> {
+    async fn upload_policy(&self, call: &Call, SetPolicy { event_id, query, file }: SetPolicy) -> Answer<Applied> {
         let upload = file.clone();
         blocking(move || price_list::check_uploaded_policy(&upload)).await??;
         let text = price_list::policy_text(&file)?;
@@ -94,22 +104,21 @@ impl EventAdmin {
                  `refund_tiers = []` for none";
             return Err(Problem::bad_request(reason).into());
         }
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let source = self.complete_policy(event_id, text, query.reset).await?;
-        self.write_policy(&call.caller, event_id, call.key, source, true).await
+        self.write_policy(&call.caller, event_id, call.key, source, Origin::File).await
     }
 
     /// Adds the terms of invited partners to a file that leaves them out. Refuses an empty file that would remove a
     /// policy, unless the caller `resets` it.
     pub(crate) async fn complete_policy(&self, event_id: u64, text: String, resets: bool) -> Answer<String> {
-        let stored = self.node.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
+        let stored = self.current_policy(event_id).await?;
         let invited = Vec::from_iter(self.invited_partners(event_id)?.into_iter().map(|it| (it.id, it.name)));
         let complete = move || {
             let stored = stored_policy::convert_text(&stored.source);
             let source = policy_file::keep_sellers(&text, &stored, &invited);
             if !resets && source != stored && policy_file::is_empty(&text) && !policy_file::is_empty(&stored) {
-                return Err(Problem::bad_request(onsale_units::message!("terms.empty_policy")));
+                return Err(Problem::bad_request(message!("terms.empty_policy")));
             }
             Ok(source)
         };
@@ -122,11 +131,10 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let source = price_list::policy_text(file)?;
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
-        self.write_policy(caller, event_id, key, source, true).await
+        let _guard = self.lock_at_leader(event_id).await?;
+        self.write_policy(caller, event_id, key, source, Origin::File).await
     }
 
     /// Sets an edit of the current policy. The caller holds the event's lock.
@@ -136,8 +144,8 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         source: String,
-    ) -> Answer<responses::Applied> {
-        self.write_policy(caller, event_id, key, source, false).await
+    ) -> Answer<Applied> {
+        self.write_policy(caller, event_id, key, source, Origin::Edit).await
     }
 
     async fn write_policy(
@@ -146,8 +154,8 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         source: String,
-        is_file: bool,
-    ) -> Answer<responses::Applied> {
+        origin: Origin,
+    ) -> Answer<Applied> {
         reject_redacted(&source)?;
         self.flush_schedule(event_id).await?;
         let replica = self.node.fresh_replica(event_id).await?;
@@ -155,23 +163,20 @@ impl EventAdmin {
         let venue = self.box_office.venue(&replica, key).await?;
         let prices = self.node.read(&replica, |sale, _| sale.price_list()).await?;
         let list = prices.as_ref().map(|(_, prices)| &prices.list);
-        let compiled = self.compile_policy(caller, &replica, &venue.map, list, source);
-        let (policy, options, warnings) = compiled.await?;
-        let lost_entry = self.check_sold_tickets(&replica, &venue.map, Arc::clone(&policy), is_file).await?;
+        let (policy, options, warnings) = self.compile_policy(caller, &replica, &venue.map, list, source).await?;
+        let lost_entry = self.check_sold_tickets(&replica, &venue.map, Arc::clone(&policy), origin).await?;
         let organiser = self.node.event_entry(event_id)?.organiser;
         let before = self.node.read(&replica, |sale, _| (Arc::clone(sale.policy()), sale.options().clone())).await?;
         let mut choices = self.unsafe_choices(&organiser, (&before.0, &before.1), (&policy, &options));
         choices.extend(lost_entry);
         let command = Service::SetPolicyWithOptions { policy, options: Arc::new(options) };
-        let set = Box::pin(self.node.run_service(event_id, key, command));
+        let set = self.node.run_service(event_id, key, command);
         let mut applied = self.node.choose_unsafely(&organiser, &choices, set).await?;
         // A further IBAN may have another holder than the first, so its money must be kept apart from the start.
-        let has_iban = self.node.read(&replica, |sale, _| {
-            let mut holdings = sale.extensions().holders.records.iter();
-            holdings.any(|it| !it.iban.is_empty())
-        });
+        let has_iban =
+            self.node.read(&replica, |sale, _| sale.extensions().holders.records.iter().any(|it| !it.iban.is_empty()));
         if has_iban.await? {
-            Box::pin(self.money.record_holders(event_id)).await?;
+            self.money.record_holders(event_id).await?;
         }
         applied.warnings.extend(warnings);
         Ok(self.with_file_warnings(applied).await)
@@ -184,19 +189,17 @@ impl EventAdmin {
         replica: &SaleHandle,
         map: &SeatMap,
         policy: Arc<Policy>,
-        is_file: bool,
+        origin: Origin,
     ) -> Answer<Option<&'static str>> {
-        let new = Arc::clone(&policy);
+        let (new, is_file) = (Arc::clone(&policy), origin == Origin::File);
         let found = self.node.read(replica, move |sale, now_ms| locked_out_section(sale, &new, is_file, now_ms));
-        let Some((section, starts_ms)) = found.await? else {
-            return Ok(None);
-        };
+        let Some((section, starts_ms)) = found.await? else { return Ok(None) };
         if onsale_prices::policy::confirmed_start(&policy.source, timestamp::parse) == Some(starts_ms) {
             return Ok(Some("sold tickets lose entry time"));
         }
         let section = map.sections.get(usize::from(section)).map_or("", |it| it.name.as_str());
         let start = timestamp::format(starts_ms as i64);
-        Err(Problem::bad_request(onsale_units::message!("terms.locked_out", section, start).prefixed("entry")).into())
+        Err(Problem::bad_request(message!("terms.locked_out", section, start).prefixed("entry")).into())
     }
 
     /// Compiles and checks a policy for a plan and a price list. Also returns its warnings.
@@ -223,9 +226,9 @@ impl EventAdmin {
         }
         check_scopes(&self.node.parts.settings.destinations, &before.destinations, &policy.destinations)?;
         // A policy that already has such an account can still be edited.
-        let qr_iban = onsale_money::bank_transfers::qr_iban_problem(&policy);
+        let qr_iban = qr_iban_problem(&policy);
         if let Some(problem) = &qr_iban
-            && qr_iban != onsale_money::bank_transfers::qr_iban_problem(&before)
+            && qr_iban != qr_iban_problem(&before)
         {
             return Err(Problem::bad_request(problem.clone()).into());
         }
@@ -258,7 +261,7 @@ impl EventAdmin {
         let destinations = self.node.parts.settings.destinations.iter();
         let mail_server = self.node.dispatcher().stored_server(&event.organiser);
         let mut names = PolicyContext {
-            currency: list.and_then(|list| onsale_prices::Currency::from_code(&list.currency)),
+            currency: list.and_then(|list| Currency::from_code(&list.currency)),
             types: types.map(|kind| kind.id.clone()).collect(),
             rules: rules.map(|rule| rule.id.clone()).collect(),
             sections: onsale_plan::revision::section_names(map),
@@ -286,23 +289,18 @@ impl EventAdmin {
     }
 
     /// Cancels an event. This cannot be undone, so the caller has to confirm the event's name.
-    async fn cancel_event(
-        &self,
-        call: &Call,
-        CancelEvent { event_id, body }: CancelEvent,
-    ) -> Answer<responses::Returns> {
+    async fn cancel_event(&self, call: &Call, CancelEvent { event_id, body }: CancelEvent) -> Answer<Returns> {
         self.node.leading_replica(event_id)?;
         let expected = self.node.event_entry(event_id)?.name;
         if !onsale_units::text::same_in_order(&expected, &body.name) {
-            let reason = onsale_units::message!("input.name", expected, event_id);
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(message!("input.name", expected, event_id)).into());
         }
         self.node.run_service(event_id, call.key, Service::CancelEvent).await?;
         self.returns(event_id).await
     }
 
     /// Reports the returned tickets and the progress of a cancellation.
-    pub(crate) async fn returns(&self, event_id: u64) -> Answer<responses::Returns> {
+    pub(crate) async fn returns(&self, event_id: u64) -> Answer<Returns> {
         let report = self.node.query(event_id, |sale, _| {
             let (status, answer_until) = match sale.after_sale_header().status {
                 EventStatus::AsPlanned => ("as planned", None),
@@ -312,7 +310,7 @@ impl EventAdmin {
                 EventStatus::Cancelled => ("cancelled", None),
             };
             let (tally, debts) = (sale.after_sale_header().tally, DebtTotals::read(sale));
-            responses::Returns {
+            Returns {
                 fate: status.into(),
                 answer_until,
                 orders: sale.orders_placed(),

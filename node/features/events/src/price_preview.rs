@@ -7,7 +7,7 @@ use onsale_api::operations::events::prices::{CheckEventPrices, CheckPrices, Expl
 use onsale_api::price_preview::{Question, Report};
 use onsale_api::problem::Problem;
 use onsale_api::{price_list, price_preview};
-use onsale_prices::{PriceList, Quote};
+use onsale_prices::{PriceList, Quote, QuoteError};
 use onsale_units::Message;
 
 use crate::EventAdmin;
@@ -21,7 +21,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 
 fn invalid_question(error: anyhow::Error) -> Problem {
     match error.downcast() {
-        Ok(onsale_prices::QuoteError(detail)) => Problem::bad_request(detail),
+        Ok(QuoteError(detail)) => Problem::bad_request(detail),
         Err(other) => Problem::bad_request(other.to_string()),
     }
 }
@@ -43,8 +43,7 @@ impl EventAdmin {
     async fn explain_prices(&self, call: &Call, ExplainPrices { file }: ExplainPrices) -> Answer<Quote> {
         let question = parse_question(call.query()?)?;
         let list = self.parse_price_list(&call.caller, file).await?;
-        let quote = price_preview::explain(&list, question, self.node.now_ms() as i64);
-        Ok(quote.map_err(invalid_question)?)
+        Ok(price_preview::explain(&list, question, self.node.now_ms() as i64).map_err(invalid_question)?)
     }
 
     /// Prices an order as a hold would be priced if the event had this list.
@@ -64,8 +63,7 @@ impl EventAdmin {
                 price_preview::preview(&list, Some(event), question, now_ms)
             })
         };
-        let preview = self.node.parse(event_id, prepare).await?;
-        let preview = preview.map_err(invalid_question)?;
+        let preview = self.node.parse(event_id, prepare).await?.map_err(invalid_question)?;
         let quote = self.node.read(&handle, move |sale, _| preview.quote(Some(sale))).await?;
         Ok(quote.map_err(|error| Problem::bad_request(error.0))?)
     }

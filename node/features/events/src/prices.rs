@@ -10,6 +10,7 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::events::prices::{GetEarnings, GetPrices, SetPrices};
 use onsale_api::price_list::KeptCodes;
 use onsale_api::problem::{Problem, Reason};
+use onsale_api::responses::{Applied, Earned, Prices};
 use onsale_api::{price_list, responses};
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::orders::PriceList;
@@ -19,6 +20,7 @@ use onsale_domain::command::Command;
 use onsale_domain::event::directory::RuleSlots;
 use onsale_domain::money::{Earnings, EarningsLine};
 use onsale_prices::Event;
+use onsale_units::message;
 
 use crate::EventAdmin;
 
@@ -32,8 +34,12 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 pub type SlotPrices = (Arc<PriceList>, Vec<RuleSlots>);
 
 impl EventAdmin {
-    async fn upload_prices(&self, call: &Call, SetPrices { event_id, file }: SetPrices) -> Answer<responses::Applied> {
+    async fn upload_prices(&self, call: &Call, SetPrices { event_id, file }: SetPrices) -> Answer<Applied> {
         self.set_prices(&call.caller, event_id, call.key, &file).await
+    }
+
+    pub(crate) async fn current_prices(&self, event_id: u64) -> Answer<Option<Arc<PriceList>>> {
+        self.node.query(event_id, |sale, _| sale.price_list().map(|(_, prices)| prices)).await
     }
 
     /// Sets the event's price list. This runs on the sale's leader.
@@ -43,10 +49,9 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         file: &[u8],
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let source = price_list::decode_text(file)?;
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         self.put_prices(caller, event_id, key, source).await
     }
 
@@ -57,21 +62,19 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         source: String,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         reject_redacted(&source)?;
         self.flush_schedule(event_id).await?;
         let (text, start_ms) = (source.clone(), self.node.event_entry(event_id)?.starts_at_ms);
-        let list = self.compile_prices(event_id, start_ms, text, price_list::read, true);
-        let list = list.await?;
+        let list = self.compile_prices(event_id, start_ms, text, price_list::read, true).await?;
         self.check_list(caller, event_id, &list).await?;
         let mut notes = Vec::new();
         if list.code_targets().next().is_some() {
             notes = Box::pin(self.follow_saved_limits(event_id, &list)).await?;
             Box::pin(self.join_offers(event_id)).await?;
         }
-        let before = self.node.query(event_id, |sale, _| sale.price_list()).await?;
-        let is_new =
-            |id: &str| before.iter().flat_map(|(_, it)| price_list::unlimited_codes(&it.list)).all(|it| it.0 != id);
+        let before = self.current_prices(event_id).await?;
+        let is_new = |id: &str| before.iter().flat_map(|it| price_list::unlimited_codes(&it.list)).all(|it| it.0 != id);
         let is_unsafe = self.node.has_safe_defaults() && price_list::unlimited_codes(&list).any(|it| is_new(it.0));
         let choices = Vec::from_iter(is_unsafe.then_some("a single-use code for any number of tickets"));
         let put = Box::pin(self.node.command(event_id, key, Command::SetPrices(Arc::new(PriceList { list, source }))));
@@ -87,18 +90,18 @@ impl EventAdmin {
         self.check_codes_preserved(event_id, list).await?;
         // Such an amount switches the whole list to the simple calculation, which only an event that has it may keep.
         if !list.terms.is_corrected() && list.has_off_step_amount() {
-            let current = self.node.query(event_id, |sale, _| sale.price_list()).await?;
+            let current = self.current_prices(event_id).await?;
             let limits_tickets = list.terms.rules().iter().any(|it| it.tickets_per_use.is_some());
-            if limits_tickets || current.is_none_or(|(_, it)| it.list.terms.is_corrected()) {
-                return Err(Problem::bad_request(onsale_units::message!("terms.off_step")).into());
+            if limits_tickets || current.is_none_or(|it| it.list.terms.is_corrected()) {
+                return Err(Problem::bad_request(message!("terms.off_step")).into());
             }
         }
         let revealing = self.revealing_types(list);
         if !revealing.is_empty() {
-            let current = self.node.query(event_id, |sale, _| sale.price_list()).await?;
-            let kept = current.map(|(_, it)| self.revealing_types(&it.list)).unwrap_or_default();
+            let current = self.current_prices(event_id).await?;
+            let kept = current.map(|it| self.revealing_types(&it.list)).unwrap_or_default();
             if let Some(id) = revealing.into_iter().find(|it| !kept.contains(it)) {
-                return Err(Problem::bad_request(onsale_units::message!("terms.type_code", id)).into());
+                return Err(Problem::bad_request(message!("terms.type_code", id)).into());
             }
         }
         if let Some(funding) = self.funding(caller, event_id).await? {
@@ -114,8 +117,7 @@ impl EventAdmin {
     }
 
     pub(crate) async fn kept_codes(&self, event_id: u64) -> Answer<KeptCodes> {
-        let stored = self.node.query(event_id, |sale, _| sale.price_list()).await?;
-        let (stored, is_safe) = (stored.map(|(_, it)| it), self.node.has_safe_defaults());
+        let (stored, is_safe) = (self.current_prices(event_id).await?, self.node.has_safe_defaults());
         if stored.as_ref().is_none_or(|it| price_list::unlimited_codes(&it.list).next().is_none()) {
             return Ok(KeptCodes::new(None, is_safe));
         }
@@ -146,13 +148,10 @@ impl EventAdmin {
     /// which it is limited. The caller holds the event's lock.
     pub fn price_slots(&self, event_id: u64, starts_at_ms: i64) -> BoxFuture<'_, Answer<Option<SlotPrices>>> {
         Box::pin(async move {
-            let Some((_, stored)) = self.node.query(event_id, |sale, _| sale.price_list()).await? else {
-                return Ok(None);
-            };
+            let Some(stored) = self.current_prices(event_id).await? else { return Ok(None) };
             let (source, is_corrected) = (stored.source.clone(), stored.list.terms.is_corrected());
-            let read = price_list::read_stored;
-            let fresh = self.compile_prices(event_id, starts_at_ms, source, read, is_corrected);
-            let fresh = fresh.await?;
+            let fresh =
+                self.compile_prices(event_id, starts_at_ms, source, price_list::read_stored, is_corrected).await?;
             // Take only the slots, because an earlier release may have read the rest of the file differently.
             let slots = fresh.terms.rules().iter().map(|rule| RuleSlots {
                 sections: rule.sections.clone(),
@@ -164,21 +163,17 @@ impl EventAdmin {
     }
 
     /// Reads the event's current price list, or an earlier version.
-    async fn get_prices(&self, call: &Call, GetPrices { event_id, query }: GetPrices) -> Answer<responses::Prices> {
+    async fn get_prices(&self, call: &Call, GetPrices { event_id, query }: GetPrices) -> Answer<Prices> {
         let version = query.version;
         let handle = self.node.replica(event_id)?;
-        let stored = handle.read(move |sale| match version {
+        let stored = self.node.read(&handle, move |sale, _| match version {
             None => sale.price_list(),
             Some(version) => sale.price_list_of(version).filter(|list| !list.is_abridged()).map(|list| (version, list)),
         });
-        let stored = stored.await.map_err(|failure| self.node.read_failed(failure))?;
-        let (version, stored) = stored.ok_or_else(|| match version {
+        let (version, stored) = stored.await?.ok_or_else(|| match version {
             Some(version) => Problem::new(
                 Reason::Conflict,
-                format!(
-                    "the event has no price list {version}. The files of old versions \
-                     are eventually deleted"
-                ),
+                format!("the event has no price list {version}. The files of old versions are eventually deleted"),
             ),
             None => Problem::rejected(Rejection::NoPrices),
         })?;
@@ -194,7 +189,7 @@ impl EventAdmin {
             // That is not so for a file that only the earlier calculation supports.
             let outdated = outdated && parsed.iter().all(|it| it.list.terms.is_corrected());
             let unmatched = parsed.map(|parsed| parsed.for_event(&event, &[]).1);
-            responses::Prices {
+            Prices {
                 event_id,
                 version,
                 currency: stored.list.currency.clone(),
@@ -209,12 +204,12 @@ impl EventAdmin {
     /// Reports the revenue of paid orders by category, ticket type and channel.
     async fn get_earnings(&self, _: &Call, GetEarnings { event_id }: GetEarnings) -> Answer<responses::Earnings> {
         let handle = self.node.leading_replica(event_id)?;
-        let lists = handle.read(|sale| {
+        let lists = self.node.read(&handle, |sale, _| {
             let latest = sale.price_list().map_or(0, |(version, _)| version);
             let lists = (1..=latest).map(|version| sale.price_list_of(version));
             lists.collect::<Vec<_>>()
         });
-        let lists = lists.await.map_err(|failure| self.node.read_failed(failure))?;
+        let lists = lists.await?;
         let last = lists.last().and_then(Option::as_ref).ok_or_else(|| Problem::rejected(Rejection::NoPrices))?;
         let earnings = handle.earnings().await;
         let Earnings { earned, orders, without_price, total, tax } =
@@ -222,10 +217,9 @@ impl EventAdmin {
         let map = self.node.read_layout(event_id).await?.map;
         let row = |sum: EarningsLine| {
             let list = lists.get(sum.list_version as usize - 1).cloned().flatten();
-            let kind = list.as_ref();
-            let kind = kind.and_then(|it| it.list.types.get(usize::from(sum.kind)));
+            let kind = list.as_ref().and_then(|it| it.list.types.get(usize::from(sum.kind)));
             let category = map.categories.get(usize::from(sum.category));
-            responses::Earned {
+            Earned {
                 category: category.map_or_else(String::new, |it| it.name.clone()),
                 ticket_type: kind.map_or_else(String::new, |kind| kind.id.clone()),
                 channel: sum.channel.0,
@@ -257,10 +251,10 @@ pub(crate) fn reject_redacted(source: &str) -> Result<(), Problem> {
 }
 
 /// Merges the rows that differ only in the price list under which they were sold.
-fn merge_rows(rows: impl Iterator<Item = responses::Earned>) -> Vec<responses::Earned> {
-    let mut sums: Vec<responses::Earned> = Vec::new();
+fn merge_rows(rows: impl Iterator<Item = Earned>) -> Vec<Earned> {
+    let mut sums: Vec<Earned> = Vec::new();
     for row in rows {
-        let is_same = |sum: &&mut responses::Earned| {
+        let is_same = |sum: &&mut Earned| {
             (&sum.category, &sum.ticket_type, sum.channel) == (&row.category, &row.ticket_type, row.channel)
         };
         match sums.iter_mut().find(is_same) {

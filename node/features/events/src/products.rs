@@ -46,8 +46,7 @@ impl EventAdmin {
         call: &Call,
         EditProducts { event_id, body: edits }: EditProducts,
     ) -> Answer<Revised> {
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let before = self.products(event_id).await?;
         let mut saved = self.saved_terms(event_id).await?;
         // The cached map lacks the seats' IDs.

@@ -26,8 +26,8 @@ use onsale_domain::command::Service;
 use onsale_domain::promotions::shared_codes::offers::CODES_MAX;
 use onsale_engine::shared_codes::allowances;
 use onsale_reports::promo_codes::{COLUMNS, CodeReport};
-use onsale_units::Message;
 use onsale_units::text::{find, fold};
+use onsale_units::{Message, message};
 use tokio::sync::OwnedMutexGuard;
 
 use crate::EventAdmin;
@@ -50,9 +50,38 @@ pub(crate) struct LockedCodes {
 }
 
 impl EventAdmin {
+    /// Reports each code's usage. Tallies the orders and then builds the rows, a page at a time so that selling
+    /// continues.
     async fn list_codes(&self, call: &Call, ListCodes { event_id, query }: ListCodes) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
-        request.reply(self.code_report(event_id).await?)
+        let (replica, event) = self.node.event_facts(event_id).await?;
+        let (prices, added) = self.node.read(&replica, read_codes).await??;
+        let mut report = blocking(move || CodeReport::new(prices, &added)).await?;
+        for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
+            let numbers = first..event.orders.min(first + PAGE_SIZE);
+            let step = self.node.read(&replica, move |sale, _| {
+                numbers.for_each(|number| report.add_order(sale, number));
+                report
+            });
+            report = step.await?;
+        }
+        let queries;
+        (queries, report) = self.node.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
+        report.set_allowances(allowances(&**self.node.router(), queries).await);
+        let mut rows = Vec::new();
+        loop {
+            let step = self.node.read(&replica, move |sale, _| {
+                let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
+                (report, rows)
+            });
+            let more;
+            (report, more) = step.await?;
+            if more.is_empty() {
+                let about = self.node.report_header("code-usage", Some(&event));
+                return request.reply(blocking(move || Table::new(about, &COLUMNS, rows)).await?);
+            }
+            rows.extend(more);
+        }
     }
 
     async fn generate_codes(
@@ -61,8 +90,8 @@ impl EventAdmin {
         GenerateCodes { event_id, body: request }: GenerateCodes,
     ) -> Answer<CodesAdded> {
         let key = call.key;
-        let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, target).await?;
+        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
         // The codes must be unguessable, but a waiting room publishes the seed for its event's ID. So use the seed for
         // the bitwise inverse of that ID, which stays secret.
         let secret = self.node.seed(!event_id, key).await?.0;
@@ -78,8 +107,8 @@ impl EventAdmin {
         call: &Call,
         ImportCodes { event_id, query: request, file }: ImportCodes,
     ) -> Answer<CodesAdded> {
-        let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, target).await?;
+        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
         let key = (!request.dry_run).then_some(call.key);
         let organiser = self.node.event_entry(event_id)?.organiser;
         let mappings = self.node.mappings(&organiser, None).await?;
@@ -87,7 +116,7 @@ impl EventAdmin {
         let target = locked.target.clone();
         let read = move || {
             let found = read_file(&file, &request)?;
-            onsale_imports::screen_codes(&file, request.sheet, &target, (&mappings, today), found)
+            onsale_imports::screen_codes(&file, request.sheet, &target, &mappings, today, found)
         };
         self.add_codes(locked, key, read).await
     }
@@ -123,7 +152,7 @@ impl EventAdmin {
             }
             let count = existing.map_or(0, |it| it.len()) + new;
             if owner.is_some() && count > CODES_MAX {
-                return Err(conflict(onsale_units::message!("shared.many", CODES_MAX, count)));
+                return Err(conflict(message!("shared.many", CODES_MAX, count)));
             }
             let response = CodesAdded {
                 codes: codes.values().map(|code| display(code)).collect(),
@@ -148,13 +177,12 @@ impl EventAdmin {
         call: &Call,
         RemoveCodes { event_id, body: request }: RemoveCodes,
     ) -> Answer<CodesRemoved> {
-        let key = call.key;
         // A valid request has `all` and no codes, or codes without `all`.
         if request.all != request.codes.is_empty() {
             return Err(Problem::bad_request("set either `codes` or `all`").into());
         }
-        let target = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(&call.caller, event_id, target).await?;
+        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(&call.caller, event_id, kind, typed).await?;
         let LockedCodes { target, prices, added, guard: _guard, .. } = locked;
         let prepare = move || {
             // Codes are stored under their normalised text, which `fold` returns.
@@ -178,9 +206,9 @@ impl EventAdmin {
         };
         let (target, keys, response) = self.node.parse(event_id, prepare).await??;
         if let Some(offer) = self.owner_of_codes(event_id, &target).await? {
-            self.change_shared_codes(event_id, key, offer, Arc::default(), keys.clone()).await?;
+            self.change_shared_codes(event_id, call.key, offer, Arc::default(), keys.clone()).await?;
         }
-        self.node.run_service(event_id, key, Service::RemoveCodes { target, keys }).await?;
+        self.node.run_service(event_id, call.key, Service::RemoveCodes { target, keys }).await?;
         Ok(response)
     }
 
@@ -189,7 +217,8 @@ impl EventAdmin {
         &self,
         caller: &Caller,
         event_id: u64,
-        (kind, typed): (TargetKind, &str),
+        kind: TargetKind,
+        typed: &str,
     ) -> Answer<LockedCodes> {
         let (prices, added) = self.node.query(event_id, read_codes).await??;
         let mut ids: Vec<&str> = match kind {
@@ -229,39 +258,6 @@ impl EventAdmin {
             )).into()),
         }
     }
-
-    /// Reports each code's usage. Tallies the orders and then builds the rows, a page at a time so that selling
-    /// continues.
-    pub(crate) async fn code_report(&self, event_id: u64) -> Answer<Table> {
-        let (replica, event) = self.node.event_facts(event_id).await?;
-        let (prices, added) = self.node.read(&replica, read_codes).await??;
-        let mut report = blocking(move || CodeReport::new(prices, &added)).await?;
-        for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
-            let numbers = first..event.orders.min(first + PAGE_SIZE);
-            let step = self.node.read(&replica, move |sale, _| {
-                numbers.for_each(|number| report.add_order(sale, number));
-                report
-            });
-            report = step.await?;
-        }
-        let queries;
-        (queries, report) = self.node.read(&replica, move |sale, _| (report.allowance_queries(sale), report)).await?;
-        report.set_allowances(allowances(&**self.node.router(), queries).await);
-        let mut rows = Vec::new();
-        loop {
-            let step = self.node.read(&replica, move |sale, _| {
-                let rows: Vec<_> = (0..PAGE_SIZE).map_while(|_| report.next_row(sale)).collect();
-                (report, rows)
-            });
-            let more;
-            (report, more) = step.await?;
-            if more.is_empty() {
-                let about = self.node.report_header("code-usage", Some(&event));
-                return Ok(blocking(move || Table::new(about, &COLUMNS, rows)).await?);
-            }
-            rows.extend(more);
-        }
-    }
 }
 
 fn read_codes(sale: &Sale, _now_ms: u64) -> Result<(Arc<PriceList>, AddedCodes), Problem> {
@@ -273,6 +269,6 @@ fn describe(target: &Target) -> String {
     format!("the {} {:?}", noun(target.kind), target.id)
 }
 
-fn conflict(reason: impl Into<Message>) -> Problem {
+pub(crate) fn conflict(reason: impl Into<Message>) -> Problem {
     Problem::new(Reason::Conflict, reason).permanent()
 }

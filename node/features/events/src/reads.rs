@@ -17,7 +17,9 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::rejection::phase_name;
 use onsale_api::requests::{Rules, Span};
 use onsale_api::responses;
-use onsale_api::responses::{EventSummary, Feed, SeatCounts};
+use onsale_api::responses::{
+    Belief, Blocked, Changes, EventEntry, EventList, EventSummary, Feed, Kept, SeatCounts, Seats, SeatsChange,
+};
 use onsale_api::text::time_text;
 use onsale_core::change::SeatState;
 use onsale_core::ids::{Revision, SaleId};
@@ -40,14 +42,13 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    async fn list_events(&self, call: &Call, ListEvents { query }: ListEvents) -> Answer<responses::EventList> {
+    async fn list_events(&self, call: &Call, ListEvents { query }: ListEvents) -> Answer<EventList> {
         let count = match query.page_size {
             None if query.page.is_none() => usize::MAX,
             None => PAGE_SIZE,
             Some(size @ 1..=PAGE_SIZE_MAX) => size,
             Some(size) => {
-                let detail = format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}");
-                return Err(Problem::bad_request(detail).into());
+                return Err(Problem::bad_request(format!("page_size: must be 1 to {PAGE_SIZE_MAX}, not {size}")).into());
             }
         };
         // The prefix keeps a page number from being read as an event ID.
@@ -60,7 +61,7 @@ impl EventAdmin {
             Some(newest) => (self.newest_events(&call.caller, newest), None),
             None => self.event_page(&call.caller, from, count),
         };
-        Ok(responses::EventList { events, next_page: next.map(|id| format!("e{id}")) })
+        Ok(EventList { events, next_page: next.map(|id| format!("e{id}")) })
     }
 
     async fn get_event(&self, call: &Call, GetEvent { event_id, query }: GetEvent) -> Answer<EventSummary> {
@@ -70,12 +71,12 @@ impl EventAdmin {
         self.summary_for(&call.caller, event_id).await
     }
 
-    async fn get_seats(&self, _: &Call, GetSeats { event_id, query }: GetSeats) -> Answer<responses::Seats> {
+    async fn get_seats(&self, _: &Call, GetSeats { event_id, query }: GetSeats) -> Answer<Seats> {
         self.read_seats(event_id, query.linearizable).await
     }
 
     /// Returns the caller's `count` newest events of each organiser and mode, oldest first.
-    pub(crate) fn newest_events(&self, caller: &Caller, count: usize) -> Vec<responses::EventEntry> {
+    pub(crate) fn newest_events(&self, caller: &Caller, count: usize) -> Vec<EventEntry> {
         // The newest events that an agent may sell need not be its organiser's newest.
         if self.node.agent_of(caller).is_some() {
             let (mut events, _) = self.event_page(caller, 0, usize::MAX);
@@ -94,12 +95,7 @@ impl EventAdmin {
     }
 
     /// Returns up to `count` of the caller's events, starting at the ID `from`, and the ID of the next one.
-    pub(crate) fn event_page(
-        &self,
-        caller: &Caller,
-        from: u64,
-        count: usize,
-    ) -> (Vec<responses::EventEntry>, Option<u64>) {
+    pub(crate) fn event_page(&self, caller: &Caller, from: u64, count: usize) -> (Vec<EventEntry>, Option<u64>) {
         let map = self.node.map();
         let agent = self
             .node
@@ -114,24 +110,22 @@ impl EventAdmin {
         (events.collect(), visible.next().map(|(id, _)| *id))
     }
 
-    pub(crate) async fn summary(&self, event_id: u64) -> Answer<responses::EventSummary> {
+    pub(crate) async fn summary(&self, event_id: u64) -> Answer<EventSummary> {
         let handle = self.node.replica(event_id)?;
         let entry = self.node.event_entry(event_id)?;
-        let summary = handle.summary().await;
-        let summary = summary.map_err(|failure| self.node.read_failed(failure))?;
+        let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
         // The remarks are the sale's note for staff, its status flags and its blocked seats.
-        let remarks = handle.remarks().await;
-        let remarks = remarks.map_err(|failure| self.node.read_failed(failure))?;
+        let remarks = handle.remarks().await.map_err(|failure| self.node.read_failed(failure))?;
         let counts = summary.counts;
         let by_state = [counts.free, counts.held, counts.sold, counts.blocked];
-        let seats = responses::SeatCounts {
+        let seats = SeatCounts {
             total: by_state.into_iter().map(u64::from).sum(),
             free: counts.free.into(),
             held: counts.held.into(),
             sold: counts.sold.into(),
             blocked: counts.blocked.into(),
         };
-        Ok(responses::EventSummary {
+        Ok(EventSummary {
             entry: self.node.view(&entry),
             phase: phase_name(summary.phase).into(),
             seats,
@@ -150,23 +144,17 @@ impl EventAdmin {
         })
     }
 
-    async fn list_blocked_seats(
-        &self,
-        _: &Call,
-        ListBlockedSeats { event_id }: ListBlockedSeats,
-    ) -> Answer<responses::Blocked> {
-        let remarks = self.node.replica(event_id)?.remarks().await;
-        let remarks = remarks.map_err(|failure| self.node.read_failed(failure))?;
+    async fn list_blocked_seats(&self, _: &Call, ListBlockedSeats { event_id }: ListBlockedSeats) -> Answer<Blocked> {
+        let remarks = self.node.replica(event_id)?.remarks().await.map_err(|failure| self.node.read_failed(failure))?;
         let map = self.node.read_layout(event_id).await?.map;
         // `purposes` groups the blocked seats by why they are blocked, such as "press". `including_sold` also counts
         // those that have since been sold. The response leaves it empty if it would only repeat `purposes`.
         let any_sold = remarks.including_sold != remarks.purposes;
         let including_sold = remarks.including_sold.into_iter().filter(|_| any_sold);
-        let purposes = remarks.purposes.into_iter();
-        let purposes = Vec::from_iter(purposes.map(|purpose| purpose_view(purpose, &map)));
+        let purposes = Vec::from_iter(remarks.purposes.into_iter().map(|purpose| purpose_view(purpose, &map)));
         let with_purpose: u64 = purposes.iter().map(|purpose| purpose.seats).sum();
         let seats = u64::from(remarks.blocked);
-        Ok(responses::Blocked {
+        Ok(Blocked {
             event_id,
             seats,
             without_purpose: seats.saturating_sub(with_purpose),
@@ -175,11 +163,10 @@ impl EventAdmin {
         })
     }
 
-    pub fn read_seats(&self, event_id: u64, is_linearizable: bool) -> BoxFuture<'_, Answer<responses::Seats>> {
+    pub fn read_seats(&self, event_id: u64, is_linearizable: bool) -> BoxFuture<'_, Answer<Seats>> {
         Box::pin(async move {
             let handle = self.node.replica(event_id)?;
-            let seats = handle.seats(is_linearizable).await;
-            let seats = seats.map_err(|failure| self.node.read_failed(failure))?;
+            let seats = handle.seats(is_linearizable).await.map_err(|failure| self.node.read_failed(failure))?;
             Ok(seats_view(event_id, &seats))
         })
     }
@@ -194,8 +181,7 @@ impl EventAdmin {
                 Ok(feed) => Ok(change_stream(feed).take_until(stale).boxed()),
                 Err(WatchFailure::Compacted) => Err(Problem::new(
                     Reason::Compacted,
-                    "the changes after that revision are no longer available. Fetch the seats \
-                     again",
+                    "the changes after that revision are no longer available. Fetch the seats again",
                 )
                 .with("from", from)
                 .into()),
@@ -225,24 +211,17 @@ impl EventAdmin {
             let reason = "this node has no replica of the event's group. Use another node";
             return Err(Problem::new(Reason::NoReplicaHere, reason).into());
         };
-        let layout = handle.layout().await;
-        let layout = layout.map_err(|failure| self.node.read_failed(failure))?;
-        let exported = handle.export().await;
-        let exported = exported.map_err(|failure| self.node.read_failed(failure))?;
+        let layout = handle.layout().await.map_err(|failure| self.node.read_failed(failure))?;
+        let exported = handle.export().await.map_err(|failure| self.node.read_failed(failure))?;
         let applied_index = exported.applied_index;
         let bytes = encode_sale(SaleId(event_id), layout, &exported).encode_to_vec();
         Ok(Reply::file("application/x-protobuf", bytes).with_header("x-applied-index", applied_index.to_string()))
     }
 
     /// Returns this replica's view of a sale, for debugging.
-    async fn inspect_replica(
-        &self,
-        _: &Call,
-        InspectReplica { event_id }: InspectReplica,
-    ) -> Answer<responses::Belief> {
+    async fn inspect_replica(&self, _: &Call, InspectReplica { event_id }: InspectReplica) -> Answer<Belief> {
         let handle = self.node.replica(event_id)?;
-        let summary = handle.summary().await;
-        let summary = summary.map_err(|failure| self.node.read_failed(failure))?;
+        let summary = handle.summary().await.map_err(|failure| self.node.read_failed(failure))?;
         Ok(debug_view(self.node.parts.cluster.node_id(), event_id, &summary))
     }
 
@@ -266,11 +245,11 @@ impl EventAdmin {
 }
 
 /// Describes the seats that are blocked for one purpose.
-fn purpose_view(purpose: Purpose, map: &SeatMap) -> responses::Kept {
+fn purpose_view(purpose: Purpose, map: &SeatMap) -> Kept {
     let house_seats = purpose.is_house();
     let Purpose { name, seats } = purpose;
     let spans = seats.iter().map(|run| Span { section: run.section, seat: run.first, count: u32::from(run.count) });
-    responses::Kept {
+    Kept {
         purpose: name,
         house_seats,
         seats: seats.iter().map(|run| u64::from(run.count)).sum(),
@@ -279,9 +258,9 @@ fn purpose_view(purpose: Purpose, map: &SeatMap) -> responses::Kept {
     }
 }
 
-fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> responses::Belief {
+fn debug_view(node_id: u64, event_id: u64, summary: &Summary) -> Belief {
     let counts = &summary.counts;
-    responses::Belief {
+    Belief {
         node_id,
         event_id,
         phase: phase_name(summary.phase).into(),
@@ -309,10 +288,10 @@ pub(crate) fn freeze_reason(state: &FreezeState) -> String {
     format!("command {command} of entry {log_index}: {}", state.why)
 }
 
-fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
+fn seats_view(event_id: u64, seats: &SeatsView) -> Seats {
     let encode = |bytes: &Bytes| STANDARD.encode(bytes);
     let sections = seats.sections.iter().enumerate();
-    responses::Seats {
+    Seats {
         event_id,
         revision: seats.revision.0,
         applied_index: seats.applied_index,
@@ -336,7 +315,7 @@ fn seats_view(event_id: u64, seats: &SeatsView) -> responses::Seats {
 fn change_stream(feed: ChangeFeed) -> Feed {
     let next = |mut feed: ChangeFeed| async move {
         let changes = feed.next().await.ok()?;
-        let response = responses::Changes {
+        let response = Changes {
             revision: changes.last().map_or(0, |change| change.revision.0),
             changes: changes.iter().filter_map(seats_change).collect(),
         };
@@ -345,9 +324,9 @@ fn change_stream(feed: ChangeFeed) -> Feed {
     stream::unfold(feed, next).fuse().boxed()
 }
 
-fn seats_change(change: &WatchedChange) -> Option<responses::SeatsChange> {
+fn seats_change(change: &WatchedChange) -> Option<SeatsChange> {
     let (run, from, to) = change.seats?;
-    Some(responses::SeatsChange {
+    Some(SeatsChange {
         revision: change.revision.0,
         at_ms: change.at_ms,
         section: run.section,

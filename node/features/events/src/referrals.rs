@@ -29,13 +29,12 @@ impl EventAdmin {
         call: &Call,
         ChangeReferralLink { event_id, query, body: edit }: ChangeReferralLink,
     ) -> Answer<()> {
-        let key = call.key;
         let organiser = self.node.event_entry(event_id)?.organiser;
         let dates = self.node.dates_in_scope(event_id, &organiser, query.series);
         if dates.len() > 1 {
-            self.edit_dates(&call.caller, event_id, dates, key, json!({ "referral_link": edit })).await
+            self.edit_dates(&call.caller, event_id, dates, call.key, json!({ "referral_link": edit })).await
         } else {
-            Box::pin(self.set_referral(&call.caller, event_id, key, edit)).await.map(drop)
+            Box::pin(self.set_referral(&call.caller, event_id, call.key, edit)).await.map(drop)
         }
     }
 
@@ -47,8 +46,7 @@ impl EventAdmin {
         key: IdempotencyKey,
         edit: ReferralEdit,
     ) -> Answer<bool> {
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         if let Some(id) = edit.partner_id {
             self.await_latest_map().await?;
             let (map, organiser) = (self.node.map(), self.node.event_entry(event_id)?.organiser);

@@ -60,8 +60,7 @@ impl EventAdmin {
     ) -> Answer<()> {
         let visitors = body.visitors;
         if !(1..=VISITORS_MAX).contains(&visitors) {
-            let reason = format!("visitors: must be 1 to {VISITORS_MAX}");
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(format!("visitors: must be 1 to {VISITORS_MAX}")).into());
         }
         if !self.node.event_entry(event_id)?.test_mode {
             return Err(Problem::rejected(Rejection::OnlyInTestMode).into());
@@ -170,9 +169,7 @@ impl EventAdmin {
 
     /// Returns false once the test sale has been reset, because a reset should leave the venue empty.
     async fn is_same_run(&self, target: &Target) -> bool {
-        let Ok(replica) = self.node.replica(target.event_id) else {
-            return false;
-        };
+        let Ok(replica) = self.node.replica(target.event_id) else { return false };
         let resets = replica.read(|sale| sale.reset_count()).await;
         resets.is_ok_and(|resets| resets == target.resets)
     }
@@ -181,8 +178,7 @@ impl EventAdmin {
         loop {
             sleep(POLL_INTERVAL).await;
             let replica = self.node.replica(event_id).ok()?;
-            let read = replica.queue_positions(vec![(visitor, OPERATOR)]);
-            let places = read.await.ok()??;
+            let places = replica.queue_positions(vec![(visitor, OPERATOR)]).await.ok()??;
             match places.statuses.first()?.as_ref()?.turn {
                 QueueState::Admitted { .. } => return Some(()),
                 QueueState::Lobby | QueueState::Waiting { .. } if places.room.sale_phase != Phase::Closed => {}

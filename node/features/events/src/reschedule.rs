@@ -16,7 +16,6 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::parse_unix_ms;
 use onsale_api::responses::{ChangedEvent, Returns};
 use onsale_api::time_zone::Zone;
-use onsale_box_office::pairing;
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::rejection::Rejection;
 use onsale_domain::Sale;
@@ -26,8 +25,8 @@ use onsale_domain::sale::after_sale::EventStatus;
 use onsale_log::v1::Rescheduling;
 use onsale_map::SaleEntry;
 use onsale_prices::policy::missed_rules;
-use onsale_units::Message;
 use onsale_units::text::same_in_order;
+use onsale_units::{Message, message};
 
 use crate::EventAdmin;
 use crate::create::check_organiser;
@@ -88,8 +87,7 @@ impl EventAdmin {
     ) -> Answer<ChangedEvent> {
         // An unfinished creation can only be retried while the details are unchanged.
         self.require_created(event_id).await?;
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let sets_owner = change.organiser.is_some();
         let owner = self.node.event_entry(event_id)?.organiser;
         let is_transfer = sets_owner && change.organiser != Some(owner);
@@ -100,9 +98,8 @@ impl EventAdmin {
         let fixed_ms = self.node.event_entry(event_id)?.past_until_ms();
         let sets_season = change.details.season.as_ref().is_some_and(|name| !name.is_empty());
         let mut changed = self.change_locked(caller, event_id, key, change).await?;
-        if sets_season && Box::pin(onsale_box_office::seasons::renewals::extend_to(&self.node, event_id)).await.is_err()
-        {
-            warnings.push(onsale_units::message!("season.not_kept"));
+        if sets_season && onsale_box_office::seasons::renewals::extend_to(&self.node, event_id).await.is_err() {
+            warnings.push(message!("season.not_kept"));
         }
         if is_transfer {
             if self.node.event_entry(event_id)?.past_until_ms() > fixed_ms {
@@ -111,7 +108,7 @@ impl EventAdmin {
                 warnings.push(text.into());
             }
             warnings.extend(Box::pin(self.share_saved_codes(event_id)).await?);
-            warnings.extend(Box::pin(self.money.iban_warning(event_id)).await);
+            warnings.extend(self.money.iban_warning(event_id).await);
         }
         // A retry also waits until the new organiser's limits apply.
         if sets_owner {
@@ -144,8 +141,7 @@ impl EventAdmin {
         }
         if is_for_map {
             let entry = self.node.view(&new);
-            // `false` says that this request does not set the time zone.
-            self.store_description(new, false, change.takes_over_orders).await?;
+            self.store_description(new, &change).await?;
             return Ok(ChangedEvent { entry, ..ChangedEvent::default() });
         }
         let zone = self.node.zone_of(&new).unwrap_or_default();
@@ -207,21 +203,20 @@ impl EventAdmin {
                 Some(Rescheduling { number: last.max(sale.moves) + 1, refund_until_ms: until_ms, ..announcement });
         }
 
-        let sets_zone = change.details.time_zone.is_some();
         let mut renamed = SaleEntry { name: new.name.clone(), organiser: new.organiser.clone(), ..old.clone() };
         renamed.details.zone.clone_from(&new.details.zone);
         if renamed != old {
-            self.store_description(renamed, sets_zone, change.takes_over_orders).await?;
+            self.store_description(renamed, &change).await?;
         }
         // This comes first, because a retry can no longer tell that the event has moved.
         if new.starts_at_ms > old.starts_at_ms {
             let entry_ends_ms = entry_rules.iter().map(|it| it.until_ms).max().unwrap_or(0);
-            Box::pin(pairing::follow_postponement(&self.box_office, &old, &new, entry_ends_ms)).await?;
+            self.box_office.extend_pairings(&old, &new, entry_ends_ms).await?;
         }
         let moved = (sale.has_policy && policy != sale.policy).then(|| Arc::clone(&policy));
         Box::pin(self.store_schedule(&new, moved, key)).await?;
         // Offer refunds if the caller set a deadline. This has no effect if the schedule has already made the same
-        // offer. `step` derives the command's idempotency key.
+        // offer.
         if deadline_ms.is_some() {
             let postpone = Service::PostponeEvent { starts_at_ms, answer_until_ms: until_ms };
             self.node.run_service(event_id, step(key, 3), postpone).await?;
@@ -303,17 +298,14 @@ impl EventAdmin {
         before: &OldState,
         zone: &Zone,
     ) -> Result<Option<u64>, Problem> {
-        let Some((field, text)) = &change.refund_until else {
-            return Ok(None);
-        };
+        let Some((field, text)) = &change.refund_until else { return Ok(None) };
         let until_ms = performance::parse_timestamp(zone, field, text)?;
         let now_ms = self.node.now_ms() as i64;
         // The start limits the deadline only if it is in the future or is being set, so that an event that is under way
         // can still offer refunds for a change of venue.
         let has_limit = new.starts_at_ms > now_ms || new.starts_at_ms != 0 && change.starts_at.is_some();
         if until_ms < now_ms || has_limit && until_ms > new.starts_at_ms {
-            let reason = format!("{field}: must be between now and the new start time");
-            return Err(Problem::bad_request(reason));
+            return Err(Problem::bad_request(format!("{field}: must be between now and the new start time")));
         }
         if before.status == EventStatus::Cancelled {
             return Err(Problem::rejected(Rejection::EventCancelled));
@@ -335,7 +327,7 @@ impl EventAdmin {
         let destinations = self.node.query(event_id, |sale, _| sale.after_sale_header().positions.len()).await?;
         let can_send = !self.node.parts.settings.destinations.is_empty()
             || self.node.sends_email(&self.node.event_entry(event_id)?.organiser);
-        Ok((destinations == 0 || !can_send).then(|| onsale_units::message!("move.silent")))
+        Ok((destinations == 0 || !can_send).then(|| message!("move.silent")))
     }
 }
 

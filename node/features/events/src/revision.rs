@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_actors::SaleHandle;
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::revision::{CategoryPrice, PlanConflict, Revised};
@@ -173,16 +173,13 @@ impl EventAdmin {
         }
         self.find_conflicts(event_id, &before, &revision, &mut report).await?;
         let wanted = Arc::clone(&revision);
-        let check = self.node.query(event_id, move |sale: &Sale, _| retired_renewal_seats(sale, &wanted));
-        let kept = check.await?;
+        let kept = self.node.query(event_id, move |sale: &Sale, _| retired_renewal_seats(sale, &wanted)).await?;
         if !kept.is_empty() {
             let names = kept.iter().take(NAMED_MAX).map(|it| place_name(&before, *it));
             let names = Vec::from_iter(names).join(", ");
-            return Err(Problem::new(Reason::Conflict, message!("revision.renewals", names)).into());
+            return Err(conflict(message!("revision.renewals", names)));
         }
-        let Some(key) = key else {
-            return Ok(report);
-        };
+        let Some(key) = key else { return Ok(report) };
         refuse_conflicts(&report)?;
         if !report.unpriced.is_empty() {
             return Err(Problem::bad_request(message!("revision.unpriced", report.unpriced.join(", "))).into());
@@ -202,9 +199,7 @@ impl EventAdmin {
         let warnings = self.with_file_warnings(result?).await.warnings;
         report.warnings.extend(crate::terms::new_warnings(warnings, &previous));
         let renames = renamed_products(&before, &merged.seat_map);
-        if !renames.is_empty()
-            && Box::pin(self.customers.rename_tagged_products(event_id, key, &renames)).await.is_err()
-        {
+        if !renames.is_empty() && self.customers.rename_tagged_products(event_id, key, &renames).await.is_err() {
             let warning = "the rules of customer tags may still have a product's old name. Check them under Customers";
             report.warnings.push(warning.into());
         }

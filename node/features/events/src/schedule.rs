@@ -6,7 +6,7 @@
 use std::sync::Arc;
 
 use futures::future::BoxFuture;
-use onsale_api::call::Answer;
+use onsale_api::call::{Answer, EventChange};
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::time_zone::Zone;
 use onsale_api::timestamp;
@@ -65,8 +65,7 @@ impl EventAdmin {
         Box::pin(async move {
             let schedule = schedule_of(&self.node.event_entry(event_id)?);
             if self.stored_schedule(event_id).await? != Some(schedule) {
-                let set = Service::SetSchedule { schedule };
-                self.node.run_service(event_id, IdempotencyKey(0), set).await?;
+                self.node.run_service(event_id, IdempotencyKey(0), Service::SetSchedule { schedule }).await?;
             }
             Ok(())
         })
@@ -108,8 +107,7 @@ impl EventAdmin {
         let details = Arc::clone(&new.entry.details);
         self.node.run_service(event_id, key, Service::Reschedule { new }).await?;
         if stored().await?.details != details {
-            let reason = "another request has just changed the event. Try again";
-            return Err(Problem::new(Reason::Busy, reason).into());
+            return Err(Problem::new(Reason::Busy, "another request has just changed the event. Try again").into());
         }
         Ok(self.flush_schedule(event_id).await.map_err(onsale_admin::commands::retry_with_same_key(key))?)
     }
@@ -155,9 +153,7 @@ impl EventAdmin {
                 |_: &ArchiveSummary| Some(None),
             );
             let files = files.await.map_err(|failure| self.node.read_failed(failure))?;
-            let Some((policy, list)) = files else {
-                return Ok(Vec::new());
-            };
+            let Some((policy, list)) = files else { return Ok(Vec::new()) };
             let list = list.map(|(_, list)| ("price list", list.source.clone()));
             let files = [("policy", policy.source.clone())].into_iter().chain(list);
             // Parse only the files that might name a time zone.
@@ -177,11 +173,10 @@ impl EventAdmin {
             let start_in = |zone: &Zone| zone.local(entry.starts_at_ms);
             let offset = Zone::find(&entry.details.offset).filter(|_| !entry.details.offset.is_empty());
             let keeps_start = |zone: &Zone| offset.iter().all(|it| start_in(it) == start_in(zone));
-            let mut candidates = zones.iter();
-            let usable = candidates.find(|(file, zone)| *file == "policy" || keeps_start(zone));
+            let usable = zones.iter().find(|(file, zone)| *file == "policy" || keeps_start(zone));
             if let Some((_, zone)) = usable.filter(|(_, zone)| zone.name() != entry.details.file_zone) {
                 entry.details.file_zone = zone.name().to_owned();
-                self.store_description(entry.clone(), false, false).await?;
+                self.store_description(entry.clone(), &EventChange::default()).await?;
             }
             let event_zone = self.node.zone(event_id);
             let at_ms = entry.starts_at_ms.max(self.node.now_ms() as i64);

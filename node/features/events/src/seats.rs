@@ -7,7 +7,7 @@ use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::events::seats::{BlockSeats, UnblockSeats};
 use onsale_api::problem::Problem;
 use onsale_api::requests::SeatList;
-use onsale_api::responses;
+use onsale_api::responses::Applied;
 use onsale_core::ids::IdempotencyKey;
 use onsale_domain::command::Command;
 use onsale_proto::channel::v1::SeatMap;
@@ -20,20 +20,16 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    async fn block_seats(&self, call: &Call, BlockSeats { event_id, body }: BlockSeats) -> Answer<responses::Applied> {
+    async fn block_seats(&self, call: &Call, BlockSeats { event_id, body }: BlockSeats) -> Answer<Applied> {
         self.block(event_id, call.key, body).await
     }
 
-    async fn unblock_seats(
-        &self,
-        call: &Call,
-        UnblockSeats { event_id, body }: UnblockSeats,
-    ) -> Answer<responses::Applied> {
+    async fn unblock_seats(&self, call: &Call, UnblockSeats { event_id, body }: UnblockSeats) -> Answer<Applied> {
         self.unblock(event_id, call.key, body).await
     }
 
     /// Takes available seats off sale.
-    pub(crate) async fn block(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<responses::Applied> {
+    pub(crate) async fn block(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
         let purpose = list.purpose()?;
         list.check()?;
         let map = self.node.read_layout(event_id).await?.map;
@@ -46,12 +42,7 @@ impl EventAdmin {
     }
 
     /// Puts blocked seats back on sale: either the listed ones, or all that are blocked for a purpose.
-    pub(crate) async fn unblock(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        list: SeatList,
-    ) -> Answer<responses::Applied> {
+    pub(crate) async fn unblock(&self, event_id: u64, key: IdempotencyKey, list: SeatList) -> Answer<Applied> {
         let purpose = list.purpose()?;
         match &purpose {
             Some(_) if !list.is_empty() => {
@@ -63,10 +54,7 @@ impl EventAdmin {
             None => list.check()?,
         }
         let map = self.node.read_layout(event_id).await?.map;
-        let seats = match &purpose {
-            Some(_) => Vec::new(),
-            None => list.into_domain(&map)?,
-        };
+        let seats = if purpose.is_some() { Vec::new() } else { list.into_domain(&map)? };
         let unblock = match &purpose {
             Some(purpose) => Command::UnblockPurpose { purpose },
             None => Command::UnblockSeats { seats: &seats },
@@ -81,10 +69,10 @@ impl EventAdmin {
         key: IdempotencyKey,
         command: Command<'_>,
         map: &SeatMap,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         match self.node.command_with_seats(event_id, key, command).await {
             Ok(Executed { applied, seats }) => {
-                Ok(responses::Applied { places: truncate(places(map, seats.as_slice())), ..applied })
+                Ok(Applied { places: truncate(places(map, seats.as_slice())), ..applied })
             }
             Err(Refusal::Problem(problem)) => Err(with_seat_name(problem, map).into()),
             Err(redirect) => Err(redirect),

@@ -22,17 +22,16 @@ impl EventAdmin {
         _: &Call,
         ListSectionStatuses { event_id }: ListSectionStatuses,
     ) -> Answer<SectionStatuses> {
-        self.node
-            .query(event_id, |sale, _| {
-                let plan = &sale.extensions().plan;
-                SectionStatuses {
-                    closed: plan.sections(SectionStatus::Closed).collect(),
-                    cancelled: plan.sections(SectionStatus::Cancelled).collect(),
-                    retired: plan.sections(SectionStatus::Retired).collect(),
-                    orders_to_refund: plan.to_refund.len(),
-                }
-            })
-            .await
+        let read = self.node.query(event_id, |sale, _| {
+            let plan = &sale.extensions().plan;
+            SectionStatuses {
+                closed: plan.sections(SectionStatus::Closed).collect(),
+                cancelled: plan.sections(SectionStatus::Cancelled).collect(),
+                retired: plan.sections(SectionStatus::Retired).collect(),
+                orders_to_refund: plan.to_refund.len(),
+            }
+        });
+        read.await
     }
 
     async fn set_section_status(
@@ -65,10 +64,8 @@ impl EventAdmin {
             return Err(Problem::bad_request(onsale_units::message!("sections.passes").prefixed("keep_passes")).into());
         }
         if is_final && status == SectionStatus::Open {
-            return Err(Problem::bad_request(
-                "sections: a cancelled section cannot be reopened. Add a new one instead",
-            )
-            .into());
+            let reason = "sections: a cancelled section cannot be reopened. Add a new one instead";
+            return Err(Problem::bad_request(reason).into());
         }
         let passes = preview.changed.keys().filter(|it| sections.binary_search(it).is_err());
         let (currency, decimals) = currency.unwrap_or_default();

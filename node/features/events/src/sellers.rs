@@ -39,66 +39,66 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 
 impl EventAdmin {
     async fn choose_sellers(&self, _: &Call, RestrictSellers { event_id, query, body }: RestrictSellers) -> Answer<()> {
-        self.restrict_sellers(event_id, query.series, body.invited_only).await
+        let organiser = self.node.event_entry(event_id)?.organiser;
+        let event_ids = self.node.dates_in_scope(event_id, &organiser, query.series);
+        if !body.invited_only {
+            return self.admit_all_partners(event_id, event_ids).await;
+        }
+        let action = Action::Restrict(RestrictEvents { event_ids, is_restricted: true });
+        self.team.change_sellers(&organiser, 0, action).await
     }
 
     async fn list_sellers(&self, _: &Call, ListSellers { event_id }: ListSellers) -> Answer<EventSellers> {
         let (event, map) = (self.node.event_entry(event_id)?, self.node.map());
         let rule = SellerRule::new(Arc::clone(&map), self.node.now_ms());
-        self.node
-            .query(event_id, move |sale, _| {
-                let currency =
-                    sale.price_list().and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
-                let view = |partner: &Partner| {
-                    let (seller, channel) = (sale.policy().seller(PartnerId(partner.id)), ChannelId(partner.channel));
-                    let quota = sale.rules().channels.iter().find(|it| it.channel == channel);
-                    let is_series =
-                        map.grants(&event, partner.id).filter(|it| !it.is_withdrawn).map(|it| it.is_series).max();
-                    let fixed = seller.filter(|it| it.per_ticket > 0).zip(currency.as_ref());
-                    EventSeller {
-                        partner_id: partner.id,
-                        name: partner.name.clone(),
-                        may_sell: rule.admits(&event, partner.id),
-                        invited_to: is_series.map(|it| if it { "series" } else { "event" }),
-                        channel: partner.channel,
-                        allotment: quota.map(|it| it.cap).filter(|cap| *cap != u32::MAX),
-                        used: sale.channel_used(channel),
-                        percent: seller
-                            .filter(|it| it.share_ppm > 0)
-                            .map(|it| (f64::from(it.share_ppm) / 10_000.0).to_string()),
-                        per_ticket: fixed.map(|(it, currency)| currency.format_amount(it.per_ticket)),
-                    }
-                };
-                let known = map
-                    .partners
-                    .values()
-                    .filter(|it| map.sellers.is_known_to(&event.organiser, it.id) && !rule.is_built_in(it.id));
-                EventSellers {
-                    invited_only: map.sellers.restricted.contains(&event_id),
-                    sellers: known.map(view).collect(),
+        let read = self.node.query(event_id, move |sale, _| {
+            let currency = sale.price_list().and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
+            let view = |partner: &Partner| {
+                let (seller, channel) = (sale.policy().seller(PartnerId(partner.id)), ChannelId(partner.channel));
+                let quota = sale.rules().channels.iter().find(|it| it.channel == channel);
+                let is_series =
+                    map.grants(&event, partner.id).filter(|it| !it.is_withdrawn).map(|it| it.is_series).max();
+                let fixed = seller.filter(|it| it.per_ticket > 0).zip(currency.as_ref());
+                EventSeller {
+                    partner_id: partner.id,
+                    name: partner.name.clone(),
+                    may_sell: rule.admits(&event, partner.id),
+                    invited_to: is_series.map(|it| if it { "series" } else { "event" }),
+                    channel: partner.channel,
+                    allotment: quota.map(|it| it.cap).filter(|cap| *cap != u32::MAX),
+                    used: sale.channel_used(channel),
+                    percent: seller
+                        .filter(|it| it.share_ppm > 0)
+                        .map(|it| (f64::from(it.share_ppm) / 10_000.0).to_string()),
+                    per_ticket: fixed.map(|(it, currency)| currency.format_amount(it.per_ticket)),
                 }
-            })
-            .await
+            };
+            let known = map
+                .partners
+                .values()
+                .filter(|it| map.sellers.is_known_to(&event.organiser, it.id) && !rule.is_built_in(it.id));
+            EventSellers {
+                invited_only: map.sellers.restricted.contains(&event_id),
+                sellers: known.map(view).collect(),
+            }
+        });
+        read.await
     }
 
-    pub(crate) async fn restrict_sellers(&self, event_id: u64, is_series: bool, is_restricted: bool) -> Answer<()> {
+    /// Lets every partner sell `event_ids`. The audit log names `event_id` in the unsafe choice.
+    pub(crate) async fn admit_all_partners(&self, event_id: u64, event_ids: Vec<u64>) -> Answer<()> {
         let organiser = self.node.event_entry(event_id)?.organiser;
-        let event_ids = self.node.dates_in_scope(event_id, &organiser, is_series);
-        let change =
-            self.team.change_sellers(&organiser, 0, Action::Restrict(RestrictEvents { event_ids, is_restricted }));
-        if is_restricted {
-            return change.await;
-        }
+        let action = Action::Restrict(RestrictEvents { event_ids, is_restricted: false });
         self.node.require_owner()?;
         let choice = format!("all partners may sell event {event_id}");
-        self.node.choose_unsafely(&organiser, &[&choice], Box::pin(change)).await
+        self.node.choose_unsafely(&organiser, &[&choice], self.team.change_sellers(&organiser, 0, action)).await
     }
 
     /// Decides who sells a new event, as its default or its source does. The creation has its own audit record.
     pub(crate) async fn restrict_new_event(&self, event_id: u64, is_restricted: bool) -> Answer<()> {
         let organiser = self.node.event_entry(event_id)?.organiser;
         let action = Action::Restrict(RestrictEvents { event_ids: vec![event_id], is_restricted });
-        onsale_cluster::author::scope(None, Box::pin(self.team.change_sellers(&organiser, 0, action))).await
+        onsale_cluster::author::scope(None, self.team.change_sellers(&organiser, 0, action)).await
     }
 
     /// The invitation comes last, so that the partner never sells without its allotment and commission.
@@ -107,16 +107,15 @@ impl EventAdmin {
         call: &Call,
         InviteSeller { event_id, partner_id, query, body }: InviteSeller,
     ) -> Answer<()> {
-        let key = call.key;
         let (is_series, edit) = (query.series, SellerEdit { partner_id, terms: body });
         // A partner collects buyers' money, even without a commission.
         self.node.require_owner()?;
         let (organiser, partner) = (self.node.event_entry(event_id)?.organiser, edit.partner_id);
         let dates = self.node.dates_in_scope(event_id, &organiser, is_series);
         if dates.len() > 1 {
-            self.edit_dates(&call.caller, event_id, dates, key, json!({ "seller": edit })).await?;
+            self.edit_dates(&call.caller, event_id, dates, call.key, json!({ "seller": edit })).await?;
         } else {
-            Box::pin(self.set_seller_terms(&call.caller, event_id, key, edit)).await?;
+            Box::pin(self.set_seller_terms(&call.caller, event_id, call.key, edit)).await?;
         }
         let grant = self.grant_for(event_id, is_series);
         // Other terms for one date must not outlast the invitation to its series.
@@ -168,8 +167,7 @@ impl EventAdmin {
             let reason = "an allotment or a commission cannot be both set and kept. Omit one of the two";
             return Err(Problem::bad_request(reason).into());
         }
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let is_known = self.node.map().partners.contains_key(&id);
         if !is_known {
             self.await_latest_map().await?;
@@ -179,9 +177,8 @@ impl EventAdmin {
         let channel =
             partner.ok_or_else(|| map_change_failed(MapFailure::Rejected(MapRejection::UnknownPartner)))?.channel;
         if SellerRule::new(self.node.map(), self.node.now_ms()).is_built_in(id) {
-            return Err(
-                Problem::bad_request("the shop and the counter need no invitation. Choose another partner").into()
-            );
+            let reason = "the shop and the counter need no invitation. Choose another partner";
+            return Err(Problem::bad_request(reason).into());
         }
         let old = self.node.query(event_id, |sale, _| sale.rules().clone()).await?;
         let cap = terms.allotment.filter(|_| !terms.keep_allotment).map(|it| it.0.unwrap_or(u32::MAX));
@@ -208,8 +205,7 @@ impl EventAdmin {
 
     /// Changes the rules. A list of quotas that leaves out an invited partner does not lift its allotment.
     async fn change_rules(&self, call: &Call, SetRules { event_id, body: change }: SetRules) -> Answer<Applied> {
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let current = self.node.query(event_id, |sale, _| Rules::from(sale.rules())).await?;
         let invited = self.invited_partners(event_id)?;
         let rules = change.apply_to(&current, |channel| invited.iter().any(|it| it.channel == channel));

@@ -15,11 +15,11 @@ mod worker;
 use std::sync::Arc;
 
 use onsale_admin::commands::step;
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_admin::routes::Routes;
 use onsale_api::call::{Answer, Caller, Refusal};
 use onsale_api::listing::{DraftAccess, Listing};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::responses::EventEntry;
 use onsale_api::series::{ChangeSeries, PerformanceOutcome, SeriesState};
 use onsale_api::{price_list, timestamp};
@@ -32,7 +32,7 @@ use onsale_domain::sale::after_sale::EventStatus;
 use onsale_engine::performance::Performance;
 use onsale_log::v1::PutListing;
 use onsale_map::SaleState;
-use onsale_units::Message;
+use onsale_units::{Message, message};
 
 use crate::EventAdmin;
 
@@ -58,8 +58,7 @@ impl EventAdmin {
             && !change.leave_test_mode
             && change.state.is_none()
         {
-            let reason = "nothing to change: specify prices, policy, published or state";
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request("nothing to change: specify prices, policy, published or state").into());
         }
         let (series_id, events) = (self.series_id(event_id)?, self.node.series(caller, event_id)?.events);
         Ok((series_id, change.only.select(events, &self.node.zone(event_id))?))
@@ -126,9 +125,7 @@ impl EventAdmin {
             old.is_some_and(|(_, old)| old.source == *text && old.list.terms.is_corrected())
         };
         if let Some(text) = prices.filter(|text| !has_prices(text)) {
-            // `step` derives a separate idempotency key for each command. The numbers only tell the commands apart.
-            let applied = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes());
-            notes = applied.await?.warnings;
+            notes = self.set_prices(caller, event_id, step(key, 0x10), text.as_bytes()).await?.warnings;
             is_changed = true;
         }
         let shared =
@@ -191,7 +188,7 @@ impl EventAdmin {
             !has_price && (opens || is_scheduled || sale.room().is_some())
         });
         if is_unpriced.await? {
-            return Err(Problem::new(Reason::Conflict, onsale_units::message!("event.unpriced")).into());
+            return Err(conflict(message!("event.unpriced")));
         }
         Ok(())
     }
@@ -199,9 +196,7 @@ impl EventAdmin {
     /// Refuses a policy whose entry times are for another date. They would be shifted to the wrong day for every
     /// performance.
     async fn check_policy_date(&self, event_id: u64, event: &Performance, policy: String) -> Answer<()> {
-        let Some(start_ms) = event.starts_at_ms else {
-            return Ok(());
-        };
+        let Some(start_ms) = event.starts_at_ms else { return Ok(()) };
         let suits = move || {
             // Try 12 hours before the start too, so that a rule for early entry does not count as another date.
             [start_ms, start_ms - EARLY_ENTRY_MS]
@@ -225,15 +220,11 @@ impl EventAdmin {
         from: &Performance,
         change: &ChangeSeries,
     ) -> Answer<(Option<String>, Option<String>)> {
-        let list = change.prices.as_deref().map(str::as_bytes);
-        let list = list.map(price_list::decode_text).transpose()?;
-        let policy = change.policy.as_deref().map(str::as_bytes);
-        let policy = policy.map(price_list::policy_text).transpose()?;
+        let list = change.prices.as_deref().map(str::as_bytes).map(price_list::decode_text).transpose()?;
+        let policy = change.policy.as_deref().map(str::as_bytes).map(price_list::policy_text).transpose()?;
         let to = self.node.performance(event_id)?;
         let starts = from.starts_at_ms.zip(to.starts_at_ms);
-        let Some((from_ms, to_ms)) = starts.filter(|(from, to)| from != to) else {
-            return Ok((list, policy));
-        };
+        let Some((from_ms, to_ms)) = starts.filter(|(from, to)| from != to) else { return Ok((list, policy)) };
         let is_fixed = change.fixed_sale_dates;
         let shift = move || {
             let zone = &to.zone;
@@ -276,11 +267,9 @@ fn transition(sale: &Sale, now_ms: u64, state: SeriesState) -> Result<Option<Com
         }
         (SeriesState::Paused, Phase::Announced) => Err("the sale has not opened yet".into()),
         (SeriesState::Open, Phase::Paused) => Ok(Some(Command::ResumeSale)),
-        (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => Err(onsale_units::message!("setup.window")),
-        (SeriesState::Open, Phase::Announced) if sale.room().is_some() => Err(onsale_units::message!("setup.queue")),
-        (SeriesState::Open, Phase::Announced) if sale.awaits_prices() => {
-            Err(onsale_units::message!("terms.unpriced_sale"))
-        }
+        (SeriesState::Open, _) if sale.sale_opens_ms() > Some(now_ms) => Err(message!("setup.window")),
+        (SeriesState::Open, Phase::Announced) if sale.room().is_some() => Err(message!("setup.queue")),
+        (SeriesState::Open, Phase::Announced) if sale.awaits_prices() => Err(message!("terms.unpriced_sale")),
         (SeriesState::Open, Phase::Announced) => Ok(Some(Command::OpenSale)),
         _ => Ok(None),
     }

@@ -10,7 +10,7 @@ use onsale_admin::commands::step;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::events::promo_codes::{ListSharedCodes, ShareCodes};
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::requests::code_target;
 use onsale_api::shared_codes::{self, CodeScope, SharedOffer, SharedOfferUse, SharedOffers};
 use onsale_core::ids::IdempotencyKey;
@@ -23,6 +23,7 @@ use onsale_units::text::find;
 use onsale_units::{Message, message};
 
 use crate::EventAdmin;
+use crate::promo_codes::conflict;
 
 const ALL_OFFERS: ListOffers = ListOffers { series: None, with_members: false };
 
@@ -52,12 +53,11 @@ impl EventAdmin {
         call: &Call,
         ShareCodes { event_id, body: request }: ShareCodes,
     ) -> Answer<SharedOffers> {
-        let key = call.key;
         let warnings = if request.scope == CodeScope::Event {
-            self.stop_sharing(&call.caller, event_id, key, &request).await?;
+            self.stop_sharing(&call.caller, event_id, call.key, &request).await?;
             Vec::new()
         } else {
-            self.start_sharing(&call.caller, event_id, key, &request).await?
+            self.start_sharing(&call.caller, event_id, call.key, &request).await?
         };
         Ok(SharedOffers { warnings, ..self.shared_offers(event_id).await? })
     }
@@ -69,8 +69,8 @@ impl EventAdmin {
         key: IdempotencyKey,
         request: &shared_codes::ShareCodes,
     ) -> Answer<Vec<Message>> {
-        let name = code_target(&request.rule, &request.ticket_type)?;
-        let locked = self.lock_target_codes(caller, event_id, name).await?;
+        let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
+        let locked = self.lock_target_codes(caller, event_id, kind, typed).await?;
         let (organiser, series) = self.offer_scope(event_id)?;
         let target = &locked.target;
         let own = Terms::from_list(&locked.prices.list, target.clone(), Some(series));
@@ -119,10 +119,8 @@ impl EventAdmin {
         request: &shared_codes::ShareCodes,
     ) -> Answer<()> {
         if request.uses.is_some() || request.uses_per_code.is_some() || request.budget.is_some() {
-            return Err(Problem::bad_request(
-                "the scope `event` has no shared limits. Set the event's limits in its price list",
-            )
-            .into());
+            let reason = "the scope `event` has no shared limits. Set the event's limits in its price list";
+            return Err(Problem::bad_request(reason).into());
         }
         let (kind, typed) = code_target(&request.rule, &request.ticket_type)?;
         let (organiser, series) = self.offer_scope(event_id)?;
@@ -130,7 +128,7 @@ impl EventAdmin {
         offers.retain(|it| it.terms.target.kind == kind && it.terms.covers(series));
         let Some(at) = find(offers.iter().map(|it| it.terms.target.id.as_str()), typed) else {
             // It is not shared, but a mistyped name is still an error.
-            return self.lock_target_codes(caller, event_id, (kind, typed)).await.map(drop);
+            return self.lock_target_codes(caller, event_id, kind, typed).await.map(drop);
         };
         let (offer, target) = (offers[at].id, offers[at].terms.target.clone());
         let _guard = self.lock_codes(caller, event_id, &target.id).await?;
@@ -139,9 +137,9 @@ impl EventAdmin {
         }
         // Generated and imported codes stay valid in one event, so that they are neither lost nor multiplied.
         let codes = self.node.query_organiser(&organiser, &GetOfferCodes { offer }).await?;
-        let prices = self.node.query(event_id, |sale, _| sale.price_list()).await?;
+        let prices = self.current_prices(event_id).await?;
         if !codes.is_empty() {
-            if prices.is_none_or(|(_, it)| target.audience_in(&it.list).is_none()) {
+            if prices.is_none_or(|it| target.audience_in(&it.list).is_none()) {
                 return Err(conflict(message!("shared.codes", target.id)).into());
             }
             let codes = Arc::unwrap_or_clone(codes);
@@ -159,7 +157,7 @@ impl EventAdmin {
         command: Service,
     ) -> Answer<()> {
         let choices = Vec::from_iter(request.allow_reuse.then_some("used codes may work again"));
-        let change = Box::pin(self.node.run_for_organiser(organiser, key, command));
+        let change = self.node.run_for_organiser(organiser, key, command);
         self.node.choose_unsafely(organiser, &choices, change).await?;
         Ok(())
     }
@@ -228,8 +226,4 @@ fn view(offer: OfferSummary, test_mode: bool) -> SharedOffer {
         events,
         waiting_for: offer.unconfirmed.iter().map(|event| event.0).collect(),
     }
-}
-
-fn conflict(reason: impl Into<Message>) -> Problem {
-    Problem::new(Reason::Conflict, reason).permanent()
 }

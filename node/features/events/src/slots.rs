@@ -26,9 +26,7 @@ impl EventAdmin {
         let (map, channel) = (self.node.seat_names(&replica).await?, Some(seller(&call.caller).1));
         let read = self.node.read(&replica, move |sale, now_ms| {
             let calendar = Calendar { sale, slots: sale.slots(), zone: &zone, channel, now_ms };
-            let Some(last) = sale.slots().last() else {
-                return SlotList::default();
-            };
+            let Some(last) = sale.slots().last() else { return SlotList::default() };
             let upcoming = sale.upcoming_slots(now_ms);
             let (started, later) = upcoming.split_at(upcoming.partition_point(|it| it.starts_ms <= now_ms));
             let started = started.chunk_by(|a, b| a.starts_ms == b.starts_ms).rev();

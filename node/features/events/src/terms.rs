@@ -72,8 +72,7 @@ impl EventAdmin {
         key: IdempotencyKey,
         change: ChangeTerms,
     ) -> Answer<TermsSaved> {
-        self.node.leading_replica(event_id)?;
-        let _guard = self.node.event_locks.lock(event_id).await;
+        let _guard = self.lock_at_leader(event_id).await?;
         let saved = self.saved_terms(event_id).await?;
         let draft = self.node.parse(event_id, move || saved.draft(&change)).await??;
         draft.check()?;
@@ -85,22 +84,18 @@ impl EventAdmin {
             self.node.check_destinations(event_id, &draft.parsed_policy).await?;
         }
         let previous = self.file_warnings(event_id).await.unwrap_or_default();
-        // Each write reports the warnings of both the prices and the policy, so keep only the last write's. `step`
-        // derives a separate idempotency key for each write.
+        // Each write reports the warnings of both the prices and the policy, so keep only the last write's.
         let mut warnings = None;
         if draft.sets_prices {
-            let applied = self.put_prices(caller, event_id, step(key, 0x10), draft.prices.text);
-            warnings = Some(applied.await?.warnings);
+            warnings = Some(self.put_prices(caller, event_id, step(key, 0x10), draft.prices.text).await?.warnings);
         }
         if draft.sets_policy {
-            let applied = self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text);
-            warnings = Some(applied.await?.warnings);
+            warnings = Some(self.put_policy(caller, event_id, step(key, 0x20), draft.policy.text).await?.warnings);
         }
         // The window comes last, because it may open the sale at once.
         if sets_window {
             let change = EventChange { details: draft.window, ..EventChange::default() };
-            let applied = self.change_locked(caller, event_id, key, change);
-            warnings = Some(applied.await?.warnings);
+            warnings = Some(self.change_locked(caller, event_id, key, change).await?.warnings);
         }
         Ok(TermsSaved { changed: warnings.is_some(), warnings: new_warnings(warnings.unwrap_or_default(), &previous) })
     }

@@ -1,12 +1,11 @@
 //! Takes an event out of test mode. The sale is the source of truth, and the cluster map is updated to match.
 
 use futures::future::BoxFuture;
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::checklist::LeftTestMode;
 use onsale_api::operations::events::checklist::LeaveTestMode;
-use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_core::ids::IdempotencyKey;
 use onsale_domain::Sale;
@@ -14,6 +13,7 @@ use onsale_domain::command::Service;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_log::v1::SetTestMode;
 use onsale_log::v1::map_change::Change;
+use onsale_units::message;
 
 use crate::EventAdmin;
 
@@ -41,19 +41,18 @@ impl EventAdmin {
         });
         let (changed, has_used_room, loses_imports) = read.await?;
         if loses_imports {
-            return Err(Problem::new(Reason::Conflict, onsale_units::message!("setup.imports")).into());
+            return Err(conflict(message!("setup.imports")));
         }
         let mut warnings = Vec::new();
         if changed {
-            let reason = "the operating system provides no randomness";
-            let failed = |_| internal(reason);
+            let failed = |_| internal("the operating system provides no randomness");
             // Each attempt has its own secret, so it needs its own key. The sale accepts only one.
             let secret = random().map_err(failed)?;
             let nonce = u64::from_le_bytes(random().map_err(failed)?);
             let key = IdempotencyKey(u128::from(self.node.confirmed_ms()) << 80 | u128::from(nonce));
             self.node.run_service(event_id, key, Service::LeaveTestMode { secret }).await?;
             if has_used_room {
-                warnings.push(onsale_units::message!("setup.room"));
+                warnings.push(message!("setup.room"));
             }
         }
         self.sync_test_mode(event_id).await?;
@@ -70,8 +69,7 @@ impl EventAdmin {
             if local != self.node.event_entry(sale_id)?.test_mode {
                 // The local replica may be behind, so read again with a proof of leadership.
                 let test_mode = self.node.query(sale_id, |sale, _| sale.rules().test_mode).await?;
-                let change = Change::SetTestMode(SetTestMode { sale_id, test_mode });
-                self.node.change_map(change).await?;
+                self.node.change_map(Change::SetTestMode(SetTestMode { sale_id, test_mode })).await?;
             }
             Ok(())
         })

@@ -18,7 +18,8 @@ use onsale_api::operations::events::waiting_room::{
 };
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, MoveQueue, QueueLane, QueueOptions, QueueSettings};
-use onsale_api::{defaults, responses, timestamp};
+use onsale_api::responses::{Applied, PassKeyList, Queue, QueueLaneView};
+use onsale_api::{defaults, timestamp};
 use onsale_auth::pass::{PassKeys as _, Purpose, Trust};
 use onsale_core::features::Feature;
 use onsale_core::ids::IdempotencyKey;
@@ -52,19 +53,15 @@ pub(crate) fn routes(routes: &mut Routes<'_, EventAdmin>) {
 }
 
 impl EventAdmin {
-    async fn get_queue(&self, _: &Call, GetQueue { event_id }: GetQueue) -> Answer<responses::Queue> {
+    async fn get_queue(&self, _: &Call, GetQueue { event_id }: GetQueue) -> Answer<Queue> {
         self.read_queue(event_id).await
     }
 
-    async fn enable_queue(
-        &self,
-        call: &Call,
-        EnableQueue { event_id, body }: EnableQueue,
-    ) -> Answer<responses::Applied> {
+    async fn enable_queue(&self, call: &Call, EnableQueue { event_id, body }: EnableQueue) -> Answer<Applied> {
         self.enable_room(event_id, call.key, body).await
     }
 
-    async fn set_queue(&self, call: &Call, SetQueue { event_id, body }: SetQueue) -> Answer<responses::Applied> {
+    async fn set_queue(&self, call: &Call, SetQueue { event_id, body }: SetQueue) -> Answer<Applied> {
         self.set_room(event_id, call.key, body).await
     }
 
@@ -72,7 +69,7 @@ impl EventAdmin {
         &self,
         call: &Call,
         RescheduleQueue { event_id, body }: RescheduleQueue,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         self.move_room(event_id, call.key, body).await
     }
 
@@ -80,41 +77,34 @@ impl EventAdmin {
         &self,
         call: &Call,
         SetQueueOptions { event_id, body }: SetQueueOptions,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         self.set_room_options(event_id, call.key, body).await
     }
 
-    async fn set_beacon(&self, call: &Call, SetBeacon { event_id, body }: SetBeacon) -> Answer<responses::Applied> {
+    async fn set_beacon(&self, call: &Call, SetBeacon { event_id, body }: SetBeacon) -> Answer<Applied> {
         let beacon = body.into_domain()?;
         self.node.command(event_id, call.key, Command::SetBeacon { beacon }).await
     }
 
-    async fn remove_visitor(
-        &self,
-        call: &Call,
-        RemoveVisitor { event_id, body }: RemoveVisitor,
-    ) -> Answer<responses::Applied> {
+    async fn remove_visitor(&self, call: &Call, RemoveVisitor { event_id, body }: RemoveVisitor) -> Answer<Applied> {
         let removal = body.into_domain()?;
         self.node.command(event_id, call.key, removal).await
     }
 
-    async fn list_pass_keys(&self, _: &Call, _: ListPassKeys) -> Answer<responses::PassKeyList> {
+    async fn list_pass_keys(&self, _: &Call, _: ListPassKeys) -> Answer<PassKeyList> {
         Ok(self.node.list_pass_keys())
     }
 
-    async fn rotate_pass_key(&self, _: &Call, _: RotatePassKey) -> Answer<responses::PassKeyList> {
+    async fn rotate_pass_key(&self, _: &Call, _: RotatePassKey) -> Answer<PassKeyList> {
         self.node.make_pass_key().await
     }
 
-    pub fn read_queue(&self, event_id: u64) -> BoxFuture<'_, Answer<responses::Queue>> {
+    pub fn read_queue(&self, event_id: u64) -> BoxFuture<'_, Answer<Queue>> {
         Box::pin(async move {
             let handle = self.node.leading_replica(event_id)?;
             // The options come first, so that the report has any lane that they call appended.
-            let options = handle.read(|sale| sale.after_sale_header().room_options.clone()).await;
-            let options = options.map_err(|failure| self.node.read_failed(failure))?;
-            let report = handle.room().await;
-            let report = report.map_err(|failure| self.node.read_failed(failure))?;
-            let report = report.ok_or_else(no_room)?;
+            let options = self.node.read(&handle, |sale, _| sale.after_sale_header().room_options.clone()).await?;
+            let report = handle.room().await.map_err(|failure| self.node.read_failed(failure))?.ok_or_else(no_room)?;
             Ok(view(event_id, &report, options, &handle))
         })
     }
@@ -124,7 +114,7 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         settings: requests::EnableQueue,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let (warning, is_high_demand) = (settings.warning(), settings.high_demand);
         let room = settings.into_domain()?;
         self.node.event_entry(event_id)?;
@@ -158,7 +148,7 @@ impl EventAdmin {
         key: IdempotencyKey,
         is_fair: bool,
         command: Command<'_>,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let organiser = self.node.event_entry(event_id)?.organiser;
         let choices = Vec::from_iter((!is_fair).then_some("the waiting room is not fair"));
         let set = Box::pin(self.node.command(event_id, step_key(key, FAIRNESS_STEP), command));
@@ -188,7 +178,7 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         settings: QueueSettings,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let stored = match (settings.per_minute, settings.max_active) {
             (Some(_), Some(_)) => None,
             _ => Some(self.read_queue(event_id).await?),
@@ -215,7 +205,7 @@ impl EventAdmin {
         event_id: u64,
         key: IdempotencyKey,
         options: QueueOptions,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         self.node.event_entry(event_id)?;
         if options.high_demand == Some(true) {
             self.require_buyer_sign_in(event_id)?;
@@ -235,12 +225,7 @@ impl EventAdmin {
         self.node.command(event_id, key, set_options).await
     }
 
-    pub(crate) async fn move_room(
-        &self,
-        event_id: u64,
-        key: IdempotencyKey,
-        times: MoveQueue,
-    ) -> Answer<responses::Applied> {
+    pub(crate) async fn move_room(&self, event_id: u64, key: IdempotencyKey, times: MoveQueue) -> Answer<Applied> {
         let (lobby_at_ms, open_at_ms) = times.into_domain()?;
         let error = times_error(lobby_at_ms, open_at_ms, self.node.now_ms(), &self.node.zone(event_id));
         let command = Command::MoveRoom { lobby_at_ms, open_at_ms };
@@ -262,12 +247,11 @@ impl EventAdmin {
     /// Returns the exact bytes of the file that `onsale verify-queue` reads.
     async fn get_queue_evidence(&self, _: &Call, GetQueueEvidence { event_id }: GetQueueEvidence) -> Answer<Reply> {
         let handle = self.node.replica(event_id)?;
-        let published = handle.room_evidence().await;
-        let published = published.map_err(|failure| self.node.read_failed(failure))?;
+        let published = handle.room_evidence().await.map_err(|failure| self.node.read_failed(failure))?;
         let published = published.ok_or_else(no_room)?;
         let keys = self.node.router().pass_keys();
         let key = keys.last().ok_or_else(|| internal("cannot sign the evidence: there is no signing key"))?;
-        let mut file = onsale_audit::waiting_room::sign(event_id, &published, key);
+        let mut file = onsale_audit::waiting_room::sign(event_id, &published.evidence, &published.lines, key);
         file.push(b'\n');
         Ok(Reply::file("application/json", file))
     }
@@ -302,7 +286,7 @@ fn no_room() -> Problem {
     Problem::rejected(onsale_core::rejection::Rejection::NoRoom)
 }
 
-fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleHandle) -> responses::Queue {
+fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleHandle) -> Queue {
     let RoomReport { room, plan, lanes } = report;
     let (counts, rates) = (room.census, handle.admission_rates());
     let per_s = |thousandths: u64| thousandths as f64 / 1000.0;
@@ -311,7 +295,7 @@ fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleH
     let used = ended.saturating_sub(counts.expired);
     let sold_per_s = per_s(rates.sold_per_1000_s());
     let (listed, appended) = lanes.split_at(lanes.len().saturating_sub(options.has_appended_lane.into()));
-    responses::Queue {
+    Queue {
         event_id,
         phase: match room.phase {
             RoomPhase::Gathering => "gathering",
@@ -356,8 +340,8 @@ fn view(event_id: u64, report: &RoomReport, options: RoomOptions, handle: &SaleH
     }
 }
 
-fn lane(rules: &LaneRules, waiting: u64) -> responses::QueueLaneView {
-    responses::QueueLaneView {
+fn lane(rules: &LaneRules, waiting: u64) -> QueueLaneView {
+    QueueLaneView {
         rules: QueueLane { channel: rules.channel.map(|channel| channel.0), class: rules.class, weight: rules.weight },
         waiting,
     }

@@ -27,9 +27,7 @@ fn parties(sale: &Sale) -> impl Iterator<Item = (&VaultEntry, Wanted, Option<u64
     });
     let notified = sale.vault().waitlist().iter().filter_map(|number| {
         let contact = sale.vault().get(*number)?;
-        let Origin::Waitlist { party: tickets, .. } = contact.origin else {
-            return None;
-        };
+        let Origin::Waitlist { party: tickets, .. } = contact.origin else { return None };
         Some((contact, Wanted { tickets, ..Wanted::default() }, None))
     });
     reserving.chain(notified)

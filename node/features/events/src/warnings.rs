@@ -7,7 +7,7 @@ use onsale_api::responses::Applied;
 use onsale_api::timestamp;
 use onsale_prices::lint;
 use onsale_prices::lint::Times;
-use onsale_units::Message;
+use onsale_units::{Message, message};
 
 use crate::EventAdmin;
 
@@ -55,12 +55,9 @@ impl EventAdmin {
             } else if sections.len() > NAMED_MAX {
                 section_names += &format!(" and {} more", sections.len() - NAMED_MAX);
             }
-            let tickets = if ticket_type.is_empty() {
-                "tickets".into()
-            } else {
-                onsale_units::message!("terms.gap.type", ticket_type)
-            };
-            onsale_units::message!("terms.gap", tickets, section_names)
+            let tickets =
+                if ticket_type.is_empty() { "tickets".into() } else { message!("terms.gap.type", ticket_type) };
+            message!("terms.gap", tickets, section_names)
         };
         Ok(gaps.into_iter().map(warning).chain(late).collect())
     }

@@ -112,18 +112,10 @@ fn remedy(failure: &SmtpFailure) -> Message {
         _ if failure.is_unconfirmed() => message!("smtp.remedy.slow"),
         _ if says("not a public address") => message!("smtp.remedy.private"),
         _ if says("certificate") => message!("smtp.remedy.certificate"),
-        step if step == SmtpStep::StartTls || says("corrupt message") => {
-            message!("smtp.remedy.encryption")
-        }
-        _ if failure.is_temporary() && failure.concerns_sender() || says("are busy") => {
-            message!("smtp.remedy.busy")
-        }
-        step if step == SmtpStep::Login || matches!(failure.code, Some(530..=539)) => {
-            message!("smtp.remedy.login")
-        }
-        step if step == SmtpStep::Connection || failure.code.is_none() => {
-            message!("smtp.remedy.connection")
-        }
+        step if step == SmtpStep::StartTls || says("corrupt message") => message!("smtp.remedy.encryption"),
+        _ if failure.is_temporary() && failure.concerns_sender() || says("are busy") => message!("smtp.remedy.busy"),
+        step if step == SmtpStep::Login || matches!(failure.code, Some(530..=539)) => message!("smtp.remedy.login"),
+        step if step == SmtpStep::Connection || failure.code.is_none() => message!("smtp.remedy.connection"),
         SmtpStep::Sender => message!("smtp.remedy.sender"),
         SmtpStep::Recipient if !failure.concerns_sender() => message!("smtp.remedy.recipient"),
         _ => message!("smtp.remedy.account"),

@@ -14,6 +14,7 @@ use onsale_delivery::dispatcher::destination::bulk::known_quota;
 use onsale_engine::master_key::mail_context;
 use onsale_log::v1::PutMailServer;
 use onsale_log::v1::map_change::Change;
+use onsale_units::message;
 
 use crate::MessageAdmin;
 
@@ -61,8 +62,10 @@ impl MessageAdmin {
     async fn test_mail_server(&self, call: &Call, TestMailServer { query, body: test }: TestMailServer) -> Answer<()> {
         let put = self.stored_mail_server(query.organiser, test.server, &call.caller).await?;
         let (_, adapter) = self.node.dispatcher().open_server(&put).map_err(Problem::bad_request)?;
-        let result = self.send_test_email(adapter, &put.organiser, &test.to, &test.language, None).await?;
-        Ok(result.map_err(Problem::from)?)
+        Ok(self
+            .send_test_email(adapter, &put.organiser, &test.to, &test.language, None)
+            .await?
+            .map_err(Problem::from)?)
     }
 
     /// Returns the settings as they would be stored in the cluster map.
@@ -75,27 +78,24 @@ impl MessageAdmin {
         let (mut put, secret) = server.to_stored(organiser(owner, caller)?.unwrap_or_default())?;
         // A mail server's owner can read password-reset links, and could use them to keep access after their key has
         // expired. So only a key that never expires (0) may set one.
-        self.node
-            .must_not_outlive(caller, 0)
-            .map_err(|_| Problem::new(Reason::Forbidden, onsale_units::message!("smtp.expires")))?;
+        self.node.must_not_outlive(caller, 0).map_err(|_| Problem::new(Reason::Forbidden, message!("smtp.expires")))?;
         put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
         let old = self.node.map().mail_servers.get(&put.organiser).cloned();
         put.per_day = self.daily_quota(server.per_day, &put, old.as_ref())?;
         if !secret.is_empty() {
-            let master = self.node.shop_master().await.map_err(|reason| {
-                let reason = format!("cannot encrypt the password: {reason}");
-                Problem::new(Reason::Conflict, reason)
-            })?;
+            let master =
+                self.node.shop_master().await.map_err(|reason| {
+                    Problem::new(Reason::Conflict, format!("cannot encrypt the password: {reason}"))
+                })?;
             let encrypted = master.encrypt_secret(&mail_context(&put), &secret);
             put.encrypted_password = encrypted.ok_or_else(|| internal("cannot encrypt the password"))?.into();
         } else if let Some(old) = old.filter(|old| mail_context(old) == mail_context(&put)) {
             // Reuse the stored password only for the same server and user, so that it cannot be sent to another host.
             (put.encrypted_password, put.is_trusted) = (old.encrypted_password, old.is_trusted);
         } else if put.oauth.is_some() {
-            return Err(Problem::bad_request(onsale_units::message!("smtp.oauth.secret")));
+            return Err(Problem::bad_request(message!("smtp.oauth.secret")));
         } else if !put.username.is_empty() {
-            let reason = "password: is required for a new server, port, encryption or username";
-            return Err(Problem::bad_request(reason));
+            return Err(Problem::bad_request("password: is required for a new server, port, encryption or username"));
         }
         Ok(put)
     }

@@ -15,8 +15,10 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use onsale_actors::SaleHandle;
 use onsale_admin::LocalNode;
+use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
 use onsale_api::mailings::{
@@ -34,6 +36,7 @@ use onsale_customers::directory::public_id;
 use onsale_domain::command::Service;
 use onsale_domain::customers::mailings as stored;
 use onsale_domain::customers::mailings::{Audience, GetMailing, Status};
+use onsale_units::message;
 use tokio::time::{Instant, timeout_at};
 
 use self::compose::Composer;
@@ -55,9 +58,9 @@ pub(crate) fn routes(routes: &mut Routes<'_, MessageAdmin>) {
 
 impl MessageAdmin {
     pub fn start_mailings(self: &Arc<Self>) {
-        tokio::spawn(sender::run(Arc::clone(self)));
-        tokio::spawn(reminders::run(Arc::clone(&self.node)));
-        tokio::spawn(onsale_admin::email_backlog::run(Arc::clone(&self.node)));
+        tokio::spawn(sender::run(Arc::clone(self)).boxed());
+        tokio::spawn(reminders::run(Arc::clone(&self.node)).boxed());
+        tokio::spawn(onsale_admin::email_backlog::run(Arc::clone(&self.node)).boxed());
     }
 
     async fn list_mailings(&self, call: &Call, ListMailings { query }: ListMailings) -> Answer<MailingList> {
@@ -80,7 +83,7 @@ impl MessageAdmin {
         call: &Call,
         PreviewMailing { body: request }: PreviewMailing,
     ) -> Answer<MailingPreview> {
-        let (organiser, content) = draft::check(self, &call.caller, request, 0).await?;
+        let (organiser, content) = self.check_mailing(&call.caller, request, 0).await?;
         draft::check_time(&content, self.node.now_ms())?;
         draft::check_sender(&self.node, &organiser, &content)?;
         let (recipients, sample) = Recipients::new(self, &organiser, &content).count().await?;
@@ -98,7 +101,7 @@ impl MessageAdmin {
 
     async fn test_mailing(&self, call: &Call, TestMailing { body: request }: TestMailing) -> Answer<MailingTestResult> {
         let deadline = Instant::now() + TEST_TIMEOUT;
-        let (organiser, mut content) = draft::check(self, &call.caller, request.mailing, call.key.0).await?;
+        let (organiser, mut content) = self.check_mailing(&call.caller, request.mailing, call.key.0).await?;
         for text in &mut content.texts {
             text.subject.insert_str(0, "[TEST] ");
         }
@@ -123,7 +126,7 @@ impl MessageAdmin {
                 Err(_) => Some("the mail server did not answer in time".into()),
             };
             if let Some(cause) = cause {
-                return Err(Problem::new(Reason::Conflict, format!("cannot send the email: {cause}")).into());
+                return Err(conflict(format!("cannot send the email: {cause}")));
             }
             sent += 1;
         }
@@ -132,14 +135,14 @@ impl MessageAdmin {
 
     async fn create_mailing(&self, call: &Call, CreateMailing { body: request }: CreateMailing) -> Answer<Mailing> {
         let key = call.key;
-        let (organiser, mut content) = draft::check(self, &call.caller, request, key.0).await?;
+        let (organiser, mut content) = self.check_mailing(&call.caller, request, key.0).await?;
         // A retry must succeed even if the time has passed, or the recipients have gone.
         if self.node.query_organiser(&organiser, &GetMailing { id: key.0 }).await?.is_none() {
             draft::check_time(&content, self.node.now_ms())?;
             draft::check_sender(&self.node, &organiser, &content)?;
             let (count, _) = Recipients::new(self, &organiser, &content).count().await?;
             if count == 0 && content.send_at_ms == 0 {
-                return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.nobody")).into());
+                return Err(conflict(message!("mailing.nobody")));
             }
             content.expected = count;
         }
@@ -190,7 +193,7 @@ impl MessageAdmin {
         let after = self.node.query_organiser(organiser, &GetMailing { id }).await?;
         let mailing = after.map_or(before, |it| self.show_mailing(organiser, &it));
         if mailing.state == too_late {
-            return Err(Problem::new(Reason::Conflict, onsale_units::message!("mailing.finished")).into());
+            return Err(conflict(message!("mailing.finished")));
         }
         Ok(mailing)
     }

@@ -82,8 +82,7 @@ impl MessageAdmin {
             let (mut parts, _) = self.render_emails(&call.caller, event_id, call.key, entries, part).await?;
             let reason =
                 "the email or attachment does not exist, or its recipient was erased. List the event's emails again";
-            let part = parts.pop().flatten();
-            Ok(part.ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
+            Ok(parts.pop().flatten().ok_or_else(|| Problem::new(Reason::UnknownPath, reason))?)
         })
     }
 
@@ -99,8 +98,7 @@ impl MessageAdmin {
     ) -> Answer<(Vec<T>, u32)> {
         let replica = self.node.fresh_replica(event_id).await?;
         let busy = "the node is rendering other emails. Try again in a moment";
-        let permit = Arc::clone(&self.previews).try_acquire_owned();
-        let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
+        let permit = Arc::clone(&self.previews).try_acquire_owned().map_err(|_| Problem::new(Reason::Busy, busy))?;
         let scope = self.node.order_scope(caller);
         let sees_gift_cards = caller.role.may(onsale_auth::role::Right::Refund);
         let read = self.node.read(&replica, move |sale, _| {
@@ -142,9 +140,7 @@ impl MessageAdmin {
                 draft.decrypt(&decryptor).map_err(Problem::rejected)?;
                 draft.renew_link(own_shop.as_ref(), &router, event_id);
                 let message = draft.render(&context, &destination, 0);
-                let Some(notice) = message.notice else {
-                    continue;
-                };
+                let Some(notice) = message.notice else { continue };
                 let email = notice.email();
                 let summary = EmailSummary {
                     sequence: draft.sequence,

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::staff_email::StaffEmail;
 use onsale_api::call::Answer;
@@ -30,8 +30,8 @@ impl MessageAdmin {
         let adapter = self.node.dispatcher().adapter(&destination);
         let adapter = adapter.ok_or_else(|| internal("the destination has no adapter"))?;
         let busy = "the node is sending other test messages. Try again in a moment";
-        let permit = Arc::clone(&self.test_messages).try_acquire_owned();
-        let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
+        let permit =
+            Arc::clone(&self.test_messages).try_acquire_owned().map_err(|_| Problem::new(Reason::Busy, busy))?;
         let node_id = self.node.parts.cluster.node_id();
         let message = Notification {
             id: format!("test-{:032x}", call.key.0),
@@ -56,8 +56,7 @@ impl MessageAdmin {
         let Err(MailError { cause, remedy, .. }) = sending.await?.map_err(MailError::from) else {
             return Ok(TestMessageSent { destination, node_id });
         };
-        let reason = format!("node {node_id} cannot send through {destination:?}: {cause}. {remedy}");
-        Err(Problem::new(Reason::Conflict, reason).into())
+        Err(conflict(format!("node {node_id} cannot send through {destination:?}: {cause}. {remedy}")))
     }
 }
 

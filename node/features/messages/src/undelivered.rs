@@ -12,7 +12,7 @@ use onsale_api::operations::messages::undelivered::{
 use onsale_api::privacy::Person;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests::{self, SelectMessages};
-use onsale_api::responses::Applied;
+use onsale_api::responses::{Applied, PostReport};
 use onsale_api::text::id_text;
 use onsale_api::{responses, timestamp};
 use onsale_auth::role::Right;
@@ -62,8 +62,7 @@ impl MessageAdmin {
     }
 
     async fn set_default_email(&self, event_id: u64, destination: String) -> Answer<Applied> {
-        let set = Service::SetDefaultEmail { destination };
-        self.node.run_service(event_id, IdempotencyKey(0), set).await
+        self.node.run_service(event_id, IdempotencyKey(0), Service::SetDefaultEmail { destination }).await
     }
 
     fn default_email(&self, event_id: u64, current: &str) -> Answer<String> {
@@ -76,9 +75,7 @@ impl MessageAdmin {
         let read = self.node.query(event_id, |sale, _| {
             (sale.after_sale_header().uses_default_email()).then(|| sale.after_sale_header().default_email.clone())
         });
-        let Some(current) = read.await? else {
-            return Ok(None);
-        };
+        let Some(current) = read.await? else { return Ok(None) };
         Ok(Some(self.default_email(event_id, &current)?).filter(|new| *new != current))
     }
 
@@ -99,7 +96,7 @@ impl MessageAdmin {
         &self,
         call: &Call,
         GetDeliveryReport { event_id }: GetDeliveryReport,
-    ) -> Answer<responses::PostReport> {
+    ) -> Answer<PostReport> {
         // A box office may be confined to its partner's orders.
         let shows_orders = call.caller.role.may(Right::ReadOrders) && !call.caller.role.is_clerk();
         let new_default = self.new_default_email(event_id).await?;
@@ -149,7 +146,7 @@ impl MessageAdmin {
             let retried = position.retrying.iter().filter(|it| !it.cause.is_empty());
             messages.extend(retried.map(|message| row(message, true)));
         }
-        Ok(responses::PostReport { destinations, undelivered: messages })
+        Ok(PostReport { destinations, undelivered: messages })
     }
 
     /// Sends everything after a sequence number again.
@@ -174,7 +171,7 @@ impl MessageAdmin {
             return Err(Problem::bad_request("give either `sequence` or `all`").into());
         }
         if let Some(to) = &to {
-            requests::validate_text("to", to, true)?;
+            requests::require_text("to", to)?;
             if all || resolution.is_dismissal {
                 return Err(Problem::bad_request("to: can be given only when one message is resent").into());
             }
@@ -230,13 +227,7 @@ impl MessageAdmin {
                 topic,
                 OutboxTopic::Addressed { .. } | OutboxTopic::SlowPayment { stage: SlowPaymentStage::Started, .. }
             );
-            let mut commands = onsale_customers::contacts::address_change(
-                &self.customers,
-                (event_id, order),
-                to,
-                is_first.then_some(true),
-            )
-            .await?;
+            let mut commands = self.customers.address_change(event_id, order, to, is_first.then_some(true)).await?;
             if is_first {
                 commands.pop();
             }
@@ -255,10 +246,7 @@ impl MessageAdmin {
         let address: fn(&mut Person) -> &mut String = match self.node.dispatcher().kind(destination) {
             Some(PayloadKind::Email) => |person| &mut person.mail,
             Some(PayloadKind::Sms) => |person| &mut person.phone,
-            _ => {
-                let reason = "to: only an email or an SMS has an address to correct";
-                return Err(Problem::bad_request(reason).into());
-            }
+            _ => return Err(Problem::bad_request("to: only an email or an SMS has an address to correct").into()),
         };
         let mut candidate = Person::default();
         *address(&mut candidate) = to.to_owned();

@@ -6,6 +6,7 @@ use std::sync::atomic::{AtomicU32, Ordering};
 use std::time::Duration;
 
 use onsale_admin::event_facts::PAGE_SIZE;
+use onsale_admin::refusals::internal;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::accounting::{AccountingBasis, AccountingQuery, DailyRevenue, LocalPeriod};
 use onsale_api::call::{Answer, Caller, Refusal};
@@ -74,8 +75,7 @@ impl MoneyAdmin {
             until: period.until.clone(),
             organiser: organiser.map(str::to_owned),
         };
-        let query =
-            serde_urlencoded::to_string(query).map_err(|error| Problem::new(Reason::Internal, error.to_string()))?;
+        let query = serde_urlencoded::to_string(query).map_err(internal)?;
         let path = format!("/v1/events/{event_id}/revenue?{query}");
         let forward = &self.node.parts.forward;
         let revenue = forward.get_json(&address, &path, call.credentials.clone(), REMOTE_TIMEOUT).await;

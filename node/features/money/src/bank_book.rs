@@ -47,6 +47,7 @@ pub(crate) struct Book<'a> {
     pub organiser: String,
     /// False in test mode. The book then starts empty, and only the event records its money.
     pub is_stored: bool,
+    pub is_dry_run: bool,
 }
 
 pub(crate) fn decimals(currency: &str) -> u32 {
@@ -67,14 +68,13 @@ pub(crate) fn today(node: &LocalNode) -> Date {
 /// Returns the organisers whose books the caller may see.
 pub(crate) fn organisers(node: &LocalNode, caller: &Caller) -> BTreeSet<String> {
     let with_events = events_by_organiser(&node.map()).into_keys();
-    let visible = with_events.filter(|it| caller.can_access(it));
-    visible.chain(node.organisers_visible_to(caller)).collect()
+    with_events.filter(|it| caller.can_access(it)).chain(node.organisers_visible_to(caller)).collect()
 }
 
 impl<'a> Book<'a> {
     pub async fn of_event(node: &'a LocalNode, event_id: u64) -> Answer<Self> {
         let is_test = node.query(event_id, |sale, _| sale.rules().test_mode).await?;
-        Ok(Book { node, organiser: node.event_entry(event_id)?.organiser, is_stored: !is_test })
+        Ok(Book { node, organiser: node.event_entry(event_id)?.organiser, is_stored: !is_test, is_dry_run: false })
     }
 
     /// Opens the book of the named organiser, or else the only one. The empty name stands for the events that have none.
@@ -95,7 +95,12 @@ impl<'a> Book<'a> {
         };
         let reason = "organiser: name the organiser whose events use this bank account. For events without one, give an \
                       empty name";
-        Ok(Book { node, organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?, is_stored: true })
+        Ok(Book {
+            node,
+            organiser: organiser.ok_or_else(|| Problem::bad_request(reason))?,
+            is_stored: true,
+            is_dry_run: false,
+        })
     }
 
     async fn query_event(&self, event: SaleId, query: GetTransfers) -> Answer<Vec<(EventOrder, Transfer)>> {
@@ -176,12 +181,12 @@ impl<'a> Book<'a> {
     /// names, and the shares that were sent to events. `texts` are the payers' texts of those bookings.
     pub async fn update(
         &self,
-        (keys, transfers): (BTreeSet<u64>, &Arc<Transfers>),
-        is_dry_run: bool,
+        keys: BTreeSet<u64>,
+        transfers: &Arc<Transfers>,
         edit: Edit,
         texts: &[String],
     ) -> Answer<(Vec<Option<Booking>>, Vec<Share>)> {
-        let _guard = self.node.event_locks.lock(SaleId::of_organiser(&self.organiser, 0).0).await;
+        let guard = self.node.event_locks.lock(SaleId::of_organiser(&self.organiser, 0).0).await;
         let keys = Vec::from_iter(keys);
         'attempts: for attempt in 0..ATTEMPTS {
             sleep(Duration::from_millis(20) * attempt).await;
@@ -203,7 +208,7 @@ impl<'a> Book<'a> {
                 Ok::<_, Message>((Vec::from_iter(named), draft.changes()))
             });
             let (named, changes) = drafted.await?.map_err(|it| Problem::new(Reason::Conflict, it))?;
-            if is_dry_run {
+            if self.is_dry_run {
                 return Ok((named, Vec::new()));
             }
             let mut open = BTreeMap::new();
@@ -219,6 +224,9 @@ impl<'a> Book<'a> {
             }
             let mut sent = Vec::from_iter(changes.iter().flat_map(|it| it.counted_shares()).cloned());
             sent.retain(|share| transfers.get(&share.order).is_some_and(|it| !it.has(&share.name)));
+            // The events are awaited without the lock.
+            drop(guard);
+            self.wait_for(&sent).await?;
             return Ok((named, sent));
         }
         let reason = "others are changing the bank book. Try again: nothing is recorded twice";
@@ -306,7 +314,7 @@ impl<'a> Book<'a> {
     }
 
     /// Waits a while for the events to count these shares. Each event gets them in order.
-    pub async fn wait_for(&self, sent: &[Share]) -> Answer<()> {
+    async fn wait_for(&self, sent: &[Share]) -> Answer<()> {
         let deadline = Instant::now() + DELIVERY_TIMEOUT;
         let last = BTreeMap::from_iter(sent.iter().map(|it| (it.order.0, it.clone())));
         for share in last.into_values() {

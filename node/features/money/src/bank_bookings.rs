@@ -44,7 +44,8 @@ impl MoneyAdmin {
         let organisers = Vec::from_iter(organisers(&self.node, caller));
         let organiser =
             onsale_admin::caller::organiser(query.organiser, caller)?.or_else(|| organisers.first().cloned());
-        let book = Book { node: &self.node, organiser: organiser.unwrap_or_default(), is_stored: true };
+        let book =
+            Book { node: &self.node, organiser: organiser.unwrap_or_default(), is_stored: true, is_dry_run: false };
         let (skip, limit) = (query.page.saturating_mul(PAGE_SIZE), PAGE_SIZE);
         let read = if query.all { ReadBook::All { skip, limit } } else { ReadBook::Open { skip, limit } };
         let excerpt = book.read(read).await?;
@@ -82,10 +83,38 @@ impl MoneyAdmin {
         let transfers = Arc::new(book.transfers_of(orders).await?);
         let request_id = call.key.0;
         let edit: Edit = Arc::new(move |draft| draft.decide(number, decision, request_id).map(|()| vec![Some(number)]));
-        let (mut decided, sent) = book.update((keys, &transfers), false, edit, &[]).await?;
-        book.wait_for(&sent).await?;
+        let (mut decided, _) = book.update(keys, &transfers, edit, &[]).await?;
         let decided = decided.pop().flatten().map(Arc::new);
         Ok(views(&book, &call.caller, decided.as_slice(), &Texts::new()).await.pop().ok_or_else(unknown)?)
+    }
+
+    /// Returns an issue for each organiser with open bookings. It names the event of the most urgent, or else the
+    /// organiser's newest.
+    pub fn open_bookings<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Vec<Matter>> {
+        Box::pin(async move {
+            if !caller.role.may(Right::ReadMoney) {
+                return Vec::new();
+            }
+            let names = self.node.organisers_visible_to(caller);
+            let reads = Vec::from_iter(names.into_iter().map(|it| self.open_bookings_of(it).boxed()));
+            join_all(reads).await.into_iter().flatten().collect()
+        })
+    }
+
+    async fn open_bookings_of(&self, organiser: String) -> Option<Matter> {
+        let (client, query) = (self.node.organiser_client(), ReadBook::Open { skip: 0, limit: 1 });
+        let read = client.query(&organiser, &query, Freshness::Any);
+        let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read).await.ok()?.ok()?;
+        let map = self.node.map();
+        let named = excerpt.bookings.first()?.orders.iter().filter_map(|it| map.sales.get(&it.0.0));
+        let event = named.chain(map.sales.values().rev()).find(|it| it.organiser == organiser)?;
+        Some(Matter {
+            what: "bank_bookings",
+            count: excerpt.open_count.into(),
+            event_id: event.sale_id,
+            name: event.name.clone(),
+            starts_at: self.node.view(event).starts_at_local,
+        })
     }
 }
 
@@ -175,36 +204,5 @@ fn reason_name(reason: Reason) -> &'static str {
         Reason::Debit => "debit",
         Reason::OtherEvent => "other_event",
         Reason::Refused => "refused",
-    }
-}
-
-impl MoneyAdmin {
-    /// Returns an issue for each organiser with open bookings. It names the event of the most urgent, or else the
-    /// organiser's newest.
-    pub fn open_bookings<'a>(&'a self, caller: &'a Caller) -> BoxFuture<'a, Vec<Matter>> {
-        Box::pin(async move {
-            if !caller.role.may(Right::ReadMoney) {
-                return Vec::new();
-            }
-            let names = self.node.organisers_visible_to(caller);
-            let reads = Vec::from_iter(names.into_iter().map(|it| self.open_bookings_of(it).boxed()));
-            join_all(reads).await.into_iter().flatten().collect()
-        })
-    }
-
-    async fn open_bookings_of(&self, organiser: String) -> Option<Matter> {
-        let (client, query) = (self.node.organiser_client(), ReadBook::Open { skip: 0, limit: 1 });
-        let read = client.query(&organiser, &query, Freshness::Any);
-        let excerpt = tokio::time::timeout(ATTENTION_TIMEOUT, read).await.ok()?.ok()?;
-        let map = self.node.map();
-        let named = excerpt.bookings.first()?.orders.iter().filter_map(|it| map.sales.get(&it.0.0));
-        let event = named.chain(map.sales.values().rev()).find(|it| it.organiser == organiser)?;
-        Some(Matter {
-            what: "bank_bookings",
-            count: excerpt.open_count.into(),
-            event_id: event.sale_id,
-            name: event.name.clone(),
-            starts_at: self.node.view(event).starts_at_local,
-        })
     }
 }

@@ -61,11 +61,12 @@ impl MoneyAdmin {
 }
 
 async fn add_to_book(
-    book: Book<'_>,
+    mut book: Book<'_>,
     event: Option<SaleId>,
     options: StatementOptions,
     file: bytes::Bytes,
 ) -> Answer<StatementResult> {
+    book.is_dry_run = options.dry_run;
     let (mut transfers, unread_events) = book.other_transfers(event).await;
     if let Some(event) = event {
         transfers.extend(book.transfers_in(event).await?);
@@ -96,8 +97,7 @@ async fn add_to_book(
     let texts = Vec::from_iter(kept.iter().map(|it| text_of(&it.row)));
     let to_add = Arc::clone(&kept);
     let edit: Edit = Arc::new(move |draft| Ok(draft.add_statement(&to_add)));
-    let (bookings, sent) = book.update((keys, &before), options.dry_run, edit, &texts).await?;
-    book.wait_for(&sent).await?;
+    let (bookings, sent) = book.update(keys, &before, edit, &texts).await?;
     let orders = Vec::from_iter(sent.iter().map(|it| it.order));
     let after = book.transfers_of(orders).await?;
 
@@ -190,7 +190,7 @@ impl Outcomes<'_> {
     fn of_line(&mut self, row: &Row, booking: &Booking) -> Vec<StatementLine> {
         let (before, only) = (self.before, self.only);
         let is_covered = |order: &EventOrder| only.is_none_or(|it| it == order.0);
-        let line = |order: Option<&EventOrder>, amount, (outcome, detail): (LineOutcome, &str)| StatementLine {
+        let line = |order: Option<&EventOrder>, amount, outcome: LineOutcome, detail: &str| StatementLine {
             amount,
             order_id: order.map(|it| id_text(it.1.0)),
             reference: order.and_then(|it| before.get(it)).map(|it| it.reference.clone()),
@@ -202,14 +202,15 @@ impl Outcomes<'_> {
         let mut lines = Vec::new();
         for share in booking.shares.iter().filter(|it| is_covered(&it.order)) {
             let (outcome, detail) = self.of_share(share, &row.currency);
-            lines.push(line(Some(&share.order), share.amount, (outcome, &detail)));
+            lines.push(line(Some(&share.order), share.amount, outcome, &detail));
         }
         if booking.unassigned() != 0 || lines.is_empty() {
             let is_clear = booking.orders.len() == 1 && booking.reason() != Some(Reason::Ambiguous);
             let order = booking.orders.first().filter(|_| is_clear);
             let entries = order.and_then(|it| before.get(it)).map(|it| &it.entries);
             let has_manual = entries.is_some_and(|all| all.iter().any(|it| is_manual(&it.0)));
-            lines.push(line(order, booking.unassigned(), outcome_of_rest(booking.status, has_manual)));
+            let (outcome, detail) = outcome_of_rest(booking.status, has_manual);
+            lines.push(line(order, booking.unassigned(), outcome, detail));
         }
         lines
     }
@@ -234,9 +235,7 @@ impl Outcomes<'_> {
             let detail = format!("the order is in {}, so the money is unmatched", before.price.currency());
             return (LineOutcome::WrongCurrency, detail);
         }
-        let Some(after) = after else {
-            return (LineOutcome::Matched, String::new());
-        };
+        let Some(after) = after else { return (LineOutcome::Matched, String::new()) };
         let added = self.added.entry(share.order).or_default();
         let due = before.price.amount - before.received - *added;
         *added += share.amount;
@@ -259,9 +258,7 @@ fn outcome_of_rest(status: Status, has_manual_entry: bool) -> (LineOutcome, &'st
     use LineOutcome::*;
     let reason = match status {
         Status::Open { reason } => reason,
-        Status::Cancelled => {
-            return (Returned, "the bank reversed the credit, so it does not count");
-        }
+        Status::Cancelled => return (Returned, "the bank reversed the credit, so it does not count"),
         Status::PaidBack => return (AlreadyRecorded, "staff paid it back"),
         Status::Dismissed => return (AlreadyRecorded, "staff dismissed it"),
         Status::Recorded | Status::Refund | Status::Replaced => return (AlreadyRecorded, ""),

@@ -19,8 +19,8 @@ use onsale_domain::reconciliation::bank::AMOUNT_MAX;
 use onsale_engine::privacy::PersonSearch;
 use onsale_statements::transfers::book::{ManualEntry, Transfers};
 use onsale_statements::transfers::manual_booking_name;
-use onsale_units::Message;
 use onsale_units::text::fold;
+use onsale_units::{Message, message};
 
 use crate::MoneyAdmin;
 use crate::bank_book::{Book, Edit, is_in_future, today};
@@ -107,8 +107,7 @@ impl MoneyAdmin {
             return Err(Problem::new(Reason::Conflict, reason).permanent().into());
         }
         if !(1..=AMOUNT_MAX).contains(&amount) {
-            let reason = format!("amount: must be between 1 and {AMOUNT_MAX} minor units");
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(format!("amount: must be between 1 and {AMOUNT_MAX} minor units")).into());
         }
         let money = Money { amount, ..payment.money };
         let book = Book::of_event(node, event_id).await?;
@@ -126,8 +125,7 @@ impl MoneyAdmin {
             draft.add_manual(&entry);
             Ok(Vec::new())
         });
-        let (_, sent) = book.update((keys, &transfers), false, edit, &[]).await?;
-        book.wait_for(&sent).await?;
+        let (_, sent) = book.update(keys, &transfers, edit, &[]).await?;
         let payment = read(node, event_id, order).await?;
         let transfer = Transfer::of(&payment).unwrap_or_default();
         if sent.iter().any(|it| !transfer.has(&it.name)) {
@@ -152,12 +150,11 @@ fn reference(payment: &Payment) -> &str {
 pub fn qr_iban_problem(policy: &onsale_domain::event::policy::Policy) -> Option<Message> {
     let iban = &policy.bank_transfer.as_ref()?.account.iban;
     let is_qr = matches!((iban.get(..2)?, iban.get(4..6)?), ("CH" | "LI", "30" | "31"));
-    is_qr.then(|| onsale_units::message!("bank.qr_iban", iban))
+    is_qr.then(|| message!("bank.qr_iban", iban))
 }
 
 fn view(payment: &Payment) -> BankTransfer {
-    let charges = payment.charges.iter();
-    let same_currency = charges.filter(|it| it.money.currency == payment.money.currency);
+    let same_currency = payment.charges.iter().filter(|it| it.money.currency == payment.money.currency);
     let reversed: i64 = same_currency.clone().filter(|it| it.is_lost()).map(|it| it.disputed()).sum();
     BankTransfer {
         order_id: id_text(payment.order.0),

@@ -2,6 +2,7 @@
 //! these requests.
 
 use std::sync::Arc;
+use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_api::problem::{Problem, Reason};
@@ -168,8 +169,8 @@ impl MoneyAdmin {
             if !matches!(self.payment_state(terms.id).await, LocalState::Awaited(_)) {
                 return Ok(false);
             }
-            let status = checkout.real.poll_after_return(terms).await;
-            let status = status.map_err(|failure| checkout.to_problem(&failure))?;
+            let status =
+                checkout.real.poll_after_return(terms).await.map_err(|failure| checkout.to_problem(&failure))?;
             let is_unpaid = status.charges.is_empty() && !status.is_processing;
             self.record_status(&checkout.provider, status).await?;
             Ok(is_unpaid)
@@ -281,9 +282,7 @@ impl MoneyAdmin {
             let unread = |_| Problem::new(Reason::NotReady, "the event's leader did not answer. Try again");
             accounts = read.map_err(unread)?.ok();
         }
-        let Some(PaymentAccounts { own, collectors }) = accounts else {
-            return Ok(may_collect);
-        };
+        let Some(PaymentAccounts { own, collectors }) = accounts else { return Ok(may_collect) };
         let name = provider.name.as_str();
         let is_payments_account = own == name || collectors.iter().any(|it| it == name);
         // Another account may report only if neither it nor the payment's account belongs to an organiser. An organiser
@@ -293,8 +292,8 @@ impl MoneyAdmin {
     }
 }
 
-const READ_TIMEOUT: std::time::Duration = std::time::Duration::from_secs(2);
-const CATCH_UP_DELAY: std::time::Duration = std::time::Duration::from_millis(20);
+const READ_TIMEOUT: Duration = Duration::from_secs(2);
+const CATCH_UP_DELAY: Duration = Duration::from_millis(20);
 
 impl Checkout {
     fn to_problem(&self, failure: &Failure) -> Problem {
@@ -304,10 +303,8 @@ impl Checkout {
             return Problem::new(Reason::Busy, detail);
         }
         tracing::warn!(provider, why = %failure, "a call to a payment provider failed");
-        let detail = format!(
-            "the payment provider {provider:?} did not respond or refused the request. Try \
-             again later"
-        );
+        let detail =
+            format!("the payment provider {provider:?} did not respond or refused the request. Try again later");
         Problem::new(Reason::NodeUnreachable, detail)
     }
 }

@@ -49,8 +49,8 @@ impl MoneyAdmin {
     /// Starts the daily comparison, and the refunds of money that has matched no order for `refund_after`.
     pub fn watch_providers(self: &Arc<Self>, refund_after: Duration) {
         self.unmatched_refund_delay_ms.get_or_init(|| refund_after.as_millis() as u64);
-        tokio::spawn(Arc::clone(self).compare_when_due());
-        tokio::spawn(Arc::clone(self).refund_unmatched_when_due(refund_after));
+        tokio::spawn(Arc::clone(self).compare_when_due().boxed());
+        tokio::spawn(Arc::clone(self).refund_unmatched_when_due(refund_after).boxed());
     }
 
     /// Compares all accounts from shortly before `since_ms`, the earliest time from which log entries may be lost.
@@ -160,7 +160,8 @@ impl MoneyAdmin {
         while !is_latest && !*self.node.parts.leaving.borrow() {
             let read = self.node.provider_client.changes(
                 &provider,
-                (from_s, self.node.now_ms() / 1_000),
+                from_s,
+                self.node.now_ms() / 1_000,
                 onsale_statements::entries,
             );
             let changes = read.await.map_err(|failure| failure.to_string())?;

@@ -104,14 +104,13 @@ impl MoneyAdmin {
         call: &Call,
         RefundToGiftCard { event_id, order_id: order, body: TakeBack { places, reason } }: RefundToGiftCard,
     ) -> Answer<GiftCardRefund> {
-        let key = call.key;
-        requests::validate_text("reason", &reason, true)?;
+        requests::require_text("reason", &reason)?;
         let places = requests::ticket_indexes("places", &places)?;
         let refund = async {
             self.issue_gift_cards(event_id, Issue::Prepare).await?;
-            self.node.run_service(event_id, key, Service::RefundToGiftCard { order, places }).await
+            self.node.run_service(event_id, call.key, Service::RefundToGiftCard { order, places }).await
         };
-        refund_with_note(&self.node, (event_id, order), key, &reason, Box::pin(refund)).await?;
+        refund_with_note(&self.node, event_id, order, call.key, &reason, Box::pin(refund)).await?;
         let card = self.node.query(event_id, move |sale, _| sale.refund_gift_card(order)).await?;
         let (code, amount) = card.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
         Ok(GiftCardRefund { code, amount })

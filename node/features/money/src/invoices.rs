@@ -68,7 +68,7 @@ fn listed(Record { document, refers_to, .. }: Record, customer: Person) -> Liste
     }
 }
 
-fn range_of(query: &InvoiceQuery, is_newest_first: bool, limit: u32) -> Result<stored::ListInvoices, Problem> {
+fn range_of(query: &InvoiceQuery, limit: u32) -> Result<stored::ListInvoices, Problem> {
     let day = |field: &str, text: &Option<String>| {
         let day = text.as_ref().map(|it| it.parse().map(day_number)).transpose();
         day.map_err(|_| Problem::bad_request(format!("{field}: must be a date such as 2027-01-31")))
@@ -79,7 +79,7 @@ fn range_of(query: &InvoiceQuery, is_newest_first: bool, limit: u32) -> Result<s
             page.split_once('.').and_then(|(day, index)| day.parse::<u32>().ok().zip(index.parse::<u32>().ok()));
         last = last.min(position.ok_or_else(|| Problem::bad_request("page: must be the `next_page` of a list"))?);
     }
-    Ok(stored::ListInvoices { first: (day("from", &query.from)?.unwrap_or(0), 0), last, is_newest_first, limit })
+    Ok(stored::ListInvoices { first: (day("from", &query.from)?.unwrap_or(0), 0), last, is_newest_first: false, limit })
 }
 
 /// Returns the organiser that a request names, or else the caller's, or else the only one.
@@ -136,7 +136,8 @@ impl MoneyAdmin {
         let caller = &call.caller;
         let node = &*self.node;
         let organiser = owner(node, caller, query.organiser.clone())?;
-        let (mut records, next) = node.query_organiser(&organiser, &range_of(&query, true, PAGE_SIZE)?).await?;
+        let range = stored::ListInvoices { is_newest_first: true, ..range_of(&query, PAGE_SIZE)? };
+        let (mut records, next) = node.query_organiser(&organiser, &range).await?;
         let actor = SaleId::of_organiser(&organiser, 0);
         let decryptor = disclose(node, caller, actor, &records, DisclosureKind::List).await?;
         records.reverse();
@@ -160,7 +161,7 @@ impl MoneyAdmin {
         let node = &*self.node;
         let request = self.node.admit_table(call, Some(query.format.unwrap_or(Format::Csv)))?;
         let organiser = owner(node, &call.caller, query.organiser.clone())?;
-        let (mut range, mut records) = (range_of(&query, false, PAGE_MAX)?, Vec::new());
+        let (mut range, mut records) = (range_of(&query, PAGE_MAX)?, Vec::new());
         loop {
             let (page, next) = node.query_organiser(&organiser, &range).await?;
             records.extend(page);
@@ -176,6 +177,47 @@ impl MoneyAdmin {
         let about =
             Provenance { report: "invoices".into(), made_at: time_text(node.now_ms()), ..Provenance::default() };
         request.reply(blocking(move || table(about, records, &decryptor)).await??)
+    }
+
+    /// Prints one of the organiser's documents, even if its event has moved or is gone.
+    async fn print_invoice(&self, call: &Call, PrintInvoice { invoice_id: id, query }: PrintInvoice) -> Answer<Reply> {
+        let node = &*self.node;
+        let organiser = owner(node, &call.caller, query.organiser)?;
+        let (event, rest) = id.split_once('-').ok_or_else(not_found)?;
+        let order = requests::id("invoice_id", rest.rsplit_once('-').ok_or_else(not_found)?.0)?;
+        let query =
+            GetInvoices { event: SaleId(event.parse().map_err(|_| not_found())?), orders: vec![OrderId(order)] };
+        let (_, found) = node.query_organiser(&organiser, &query).await?;
+        print_one(node, &call.caller, SaleId::of_organiser(&organiser, 0), found.concat(), &id).await
+    }
+
+    async fn print_order_invoice(
+        &self,
+        call: &Call,
+        PrintOrderInvoice { event_id, order_id: order, invoice_id: id }: PrintOrderInvoice,
+    ) -> Answer<Reply> {
+        let (actor, records) = read_order(&self.node, event_id, order).await?;
+        print_one(&self.node, &call.caller, actor, records, &id).await
+    }
+
+    async fn list_order_invoices(
+        &self,
+        _: &Call,
+        ListOrderInvoices { event_id, order_id: order }: ListOrderInvoices,
+    ) -> Answer<OrderInvoices> {
+        let (_, records) = read_order(&self.node, event_id, order).await?;
+        Ok(OrderInvoices { invoices: records.into_iter().map(|it| listed(it, Person::default())).collect() })
+    }
+
+    async fn set_invoice_settings(
+        &self,
+        call: &Call,
+        SetInvoiceSettings { query, body: settings }: SetInvoiceSettings,
+    ) -> Answer<Applied> {
+        let (organiser, reason) =
+            (owner(&self.node, &call.caller, query.organiser)?, settings.zero_rate_reason.trim().to_owned());
+        requests::validate_text("zero_rate_reason", &reason)?;
+        self.node.run_for_organiser(&organiser, call.key, Service::SetZeroRateReason { reason }).await
     }
 }
 
@@ -226,32 +268,11 @@ fn table(about: Provenance, mut records: Vec<Record>, decryptor: &Decryptor) -> 
     Ok(Table::new(about, &columns, rows))
 }
 
-impl MoneyAdmin {
-    /// Prints one of the organiser's documents, even if its event has moved or is gone.
-    async fn print_invoice(&self, call: &Call, PrintInvoice { invoice_id: id, query }: PrintInvoice) -> Answer<Reply> {
-        let node = &*self.node;
-        let organiser = owner(node, &call.caller, query.organiser)?;
-        let (event, rest) = id.split_once('-').ok_or_else(not_found)?;
-        let order = requests::id("invoice_id", rest.rsplit_once('-').ok_or_else(not_found)?.0)?;
-        let query =
-            GetInvoices { event: SaleId(event.parse().map_err(|_| not_found())?), orders: vec![OrderId(order)] };
-        let (_, found) = node.query_organiser(&organiser, &query).await?;
-        print_one(node, &call.caller, (SaleId::of_organiser(&organiser, 0), found.concat()), &id).await
-    }
-
-    async fn print_order_invoice(
-        &self,
-        call: &Call,
-        PrintOrderInvoice { event_id, order_id: order, invoice_id: id }: PrintOrderInvoice,
-    ) -> Answer<Reply> {
-        print_one(&self.node, &call.caller, read_order(&self.node, event_id, order).await?, &id).await
-    }
-}
-
 async fn print_one(
     node: &LocalNode,
     caller: &Caller,
-    (actor, mut records): (SaleId, Vec<Record>),
+    actor: SaleId,
+    mut records: Vec<Record>,
     id: &str,
 ) -> Answer<Reply> {
     records.retain(|it| it.document.id == id);
@@ -263,25 +284,12 @@ async fn print_one(
     Ok(Reply::file(PDF, pdf).uncached().saved_as(&name))
 }
 
-impl MoneyAdmin {
-    async fn list_order_invoices(
-        &self,
-        _: &Call,
-        ListOrderInvoices { event_id, order_id: order }: ListOrderInvoices,
-    ) -> Answer<OrderInvoices> {
-        let (_, records) = read_order(&self.node, event_id, order).await?;
-        Ok(OrderInvoices { invoices: records.into_iter().map(|it| listed(it, Person::default())).collect() })
-    }
-}
-
 async fn read_order(node: &LocalNode, event_id: u64, order: OrderId) -> Answer<(SaleId, Vec<Record>)> {
     node.event_entry(event_id)?;
     let event = SaleId(event_id);
-    let reason = "the event or its organiser is unavailable. Try again shortly";
-    let unavailable = || Problem::new(Reason::NoLeader, reason);
+    let unavailable = || Problem::new(Reason::NoLeader, "the event or its organiser is unavailable. Try again shortly");
     let customers = Customers::of(&**node.router()).ok_or_else(unavailable)?;
-    let found = customers.invoices_of(event, vec![order], false).await;
-    let mut found = found.map_err(|_| unavailable())?;
+    let mut found = customers.invoices_of(event, vec![order], false).await.map_err(|_| unavailable())?;
     let (actor, records) = found.pop().unwrap_or((event, Vec::new()));
     Ok((actor, records.into_iter().map(|(record, _)| record).collect()))
 }
@@ -293,27 +301,13 @@ fn not_found() -> Problem {
 async fn zero_rate_reason(node: &LocalNode, organiser: &str) -> Answer<String> {
     let query = GetInvoices { event: SaleId(0), orders: Vec::new() };
     let client = node.organiser_client();
-    let found = client.query(organiser, &query, Freshness::PreferLatest).await;
-    Ok(found.map_err(onsale_admin::organisers::unavailable)?.0)
-}
-
-impl MoneyAdmin {
-    async fn set_invoice_settings(
-        &self,
-        call: &Call,
-        SetInvoiceSettings { query, body: settings }: SetInvoiceSettings,
-    ) -> Answer<Applied> {
-        let (organiser, reason) =
-            (owner(&self.node, &call.caller, query.organiser)?, settings.zero_rate_reason.trim().to_owned());
-        requests::validate_text("zero_rate_reason", &reason, false)?;
-        self.node.run_for_organiser(&organiser, call.key, Service::SetZeroRateReason { reason }).await
-    }
+    Ok(client.query(organiser, &query, Freshness::PreferLatest).await.map_err(onsale_admin::organisers::unavailable)?.0)
 }
 
 /// Returns the particulars that an event's invoices would lack.
 pub fn missing_particulars(node: &LocalNode, event_id: u64) -> BoxFuture<'_, Answer<Vec<&'static str>>> {
     Box::pin(async move {
-        let organiser = node.event_entry(event_id)?.organiser.clone();
+        let organiser = node.event_entry(event_id)?.organiser;
         let has_zero_rate = node.query(event_id, |sale, _| {
             !sale.sells_gift_cards()
                 && sale.price_list().is_some_and(|(_, it)| {

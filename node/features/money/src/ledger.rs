@@ -10,7 +10,7 @@ use std::sync::Arc;
 use futures::future::BoxFuture;
 use onsale_admin::commands::OPERATOR;
 use onsale_admin::logging::STAFF_ACTIONS_TARGET;
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_admin::replicas::PAGE_SIZE;
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::type_erased::blocking;
@@ -20,18 +20,19 @@ use onsale_api::operations::money::agents::RecordAgentPayment;
 use onsale_api::operations::money::ledger::{
     ClosePeriod, ExportMovements, GetBalances, ListPostings, MarkDebtPaid, MarkRefundPaid, Page, RecordTransfer,
 };
-use onsale_api::problem::{Problem, Reason};
-use onsale_api::requests::{DebtPaid, Period, RefundPaid, validate_text};
-use onsale_api::responses::{self, Applied};
+use onsale_api::problem::Problem;
+use onsale_api::requests::{DebtPaid, Period, RefundPaid, require_text};
+use onsale_api::responses::{Applied, Balances, PostingList, Settlement};
 use onsale_api::text::id_text;
 use onsale_api::{ledger, timestamp};
 use onsale_core::features::Feature;
-use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId};
+use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 use onsale_domain::command::Service;
 use onsale_domain::money::Creditor;
 use onsale_domain::payments::slow::Transfer;
+use onsale_prices::Currency;
 use onsale_units::message;
 
 use self::debts::DebtTotals;
@@ -58,7 +59,13 @@ impl MoneyAdmin {
         MarkDebtPaid { event_id, debt_id: Id(id), body: DebtPaid { kind, amount, early } }: MarkDebtPaid,
     ) -> Answer<Applied> {
         check_payment_report(call, &format!("/v1/events/{event_id}/debts/{}/paid", id_text(id)), &amount)?;
-        self.mark_paid(event_id, call.key, kind.creditor(id), &amount, early).await
+        let creditor = kind.creditor(id);
+        let is_profit = matches!(creditor, Creditor::Reseller { .. });
+        if is_profit && !early {
+            self.check_profits_are_due(event_id).await?;
+        }
+        let choice = (is_profit && early).then_some("a resale profit is paid before the event has ended");
+        self.mark_paid(event_id, call.key, creditor, &amount, choice.as_slice()).await
     }
 
     async fn mark_refund_paid(
@@ -67,33 +74,36 @@ impl MoneyAdmin {
         MarkRefundPaid { event_id, order_id: order, body: RefundPaid { amount } }: MarkRefundPaid,
     ) -> Answer<Applied> {
         check_payment_report(call, &order_path(event_id, order, "refund-paid"), &amount)?;
-        self.mark_paid(event_id, call.key, Creditor::Buyer { order }, &amount, false).await
+        self.mark_paid(event_id, call.key, Creditor::Buyer { order }, &amount, &[]).await
     }
 
     /// Returns a copy of the ledger, and the end of each closed period.
     pub(crate) async fn read_ledger(&self, event_id: u64) -> Answer<(onsale_domain::money::ledger::Ledger, Vec<u64>)> {
-        self.node.query(event_id, |sale, _| (sale.dated_ledger(), sale.after_sale_header().closed_ms.clone())).await
+        let read = self.node.query(event_id, |sale, _| {
+            (sale.ledger().dated(&sale.extensions().clock_offsets), sale.after_sale_header().closed_ms.clone())
+        });
+        read.await
     }
 
-    async fn get_balances(&self, _: &Call, GetBalances { event_id }: GetBalances) -> Answer<responses::Balances> {
+    async fn get_balances(&self, _: &Call, GetBalances { event_id }: GetBalances) -> Answer<Balances> {
         let (ledger, closed_ms) = self.read_ledger(event_id).await?;
         let closed = closed_ms.iter().map(|end_ms| timestamp::format(*end_ms as i64)).collect();
         let balances = ledger::legs(&ledger, ledger.balances());
-        Ok(responses::Balances { imbalance: ledger.imbalance(), closed, balances })
+        Ok(Balances { imbalance: ledger.imbalance(), closed, balances })
     }
 
     async fn list_postings(
         &self,
         _: &Call,
         ListPostings { event_id, query: Page { after } }: ListPostings,
-    ) -> Answer<responses::PostingList> {
+    ) -> Answer<PostingList> {
         let (ledger, _) = self.read_ledger(event_id).await?;
         let rows = (after..u32::MAX).take(ROWS_MAX).map_while(|number| ledger::posting(&ledger, number));
-        Ok(responses::PostingList { postings: rows.collect() })
+        Ok(PostingList { postings: rows.collect() })
     }
 
     /// Returns the settlement of a period. By default, it starts at the end of the previous closed period.
-    pub fn settlement(&self, event_id: u64, period: Period) -> BoxFuture<'_, Answer<responses::Settlement>> {
+    pub fn settlement(&self, event_id: u64, period: Period) -> BoxFuture<'_, Answer<Settlement>> {
         Box::pin(async move {
             let (from_ms, until_ms) = period.bounds()?;
             let unknown_holders = self.record_holders(event_id).await?;
@@ -136,7 +146,7 @@ impl MoneyAdmin {
             let past = event.details.past.iter().find(|it| end_ms <= it.until_ms);
             let zone = self.node.zone(event_id);
             let show = |at_ms: Option<u64>| at_ms.map(|at_ms| timestamp::format(at_ms as i64));
-            Ok(responses::Settlement {
+            Ok(Settlement {
                 event_id,
                 organiser: event.organiser_at(end_ms - 1).into(),
                 time_zone: Some(past.map_or(zone.name(), |it| it.zone.as_str()).into()),
@@ -161,16 +171,15 @@ impl MoneyAdmin {
         };
         // The dates of recent postings may still change, and a closed period must not.
         if !self.node.parts.components.wall.is_confirmed() {
-            let reason = "cannot close a period while the time is provisional. See `onsale ctl clock`";
-            return Err(Problem::new(Reason::Conflict, reason).into());
+            return Err(conflict("cannot close a period while the time is provisional. See `onsale ctl clock`"));
         }
         self.record_holders(event_id).await?;
         self.node.run_service(event_id, call.key, Service::ClosePeriod { until_ms: until_ms.unwrap_or(0) }).await
     }
 
-    async fn event_currency(&self, event_id: u64) -> Answer<onsale_prices::Currency> {
+    async fn event_currency(&self, event_id: u64) -> Answer<Currency> {
         let list = self.node.query(event_id, |sale, _| sale.price_list()).await?;
-        let currency = list.and_then(|(_, it)| onsale_prices::Currency::from_code(&it.list.currency));
+        let currency = list.and_then(|(_, it)| Currency::from_code(&it.list.currency));
         Ok(currency.ok_or_else(|| Problem::rejected(Rejection::NoPrices))?)
     }
 
@@ -182,12 +191,12 @@ impl MoneyAdmin {
         order: OrderId,
         amount: &str,
         is_repeat: bool,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let refuses_repeat = !is_repeat && Feature::RepeatedGoodwill.is_active_at(self.node.map().log_level());
         let refund = move |amount| Service::RefundAmount { order, amount, refuses_repeat };
         match self.run_with_typed_amount(event_id, key, amount, "left to refund", refund).await {
             Err(Refusal::Problem(problem)) if problem.reason == "REFERENCE_IN_USE" => {
-                Err(Problem::new(Reason::Conflict, message!("refund.repeated")).into())
+                Err(conflict(message!("refund.repeated")))
             }
             answer => answer,
         }
@@ -199,25 +208,17 @@ impl MoneyAdmin {
         key: IdempotencyKey,
         creditor: Creditor,
         amount: &str,
-        is_early: bool,
-    ) -> Answer<responses::Applied> {
-        let is_profit = matches!(creditor, Creditor::Reseller { .. });
-        if is_profit && !is_early {
-            self.check_profits_are_due(event_id).await?;
-        }
-        let choice = (is_profit && is_early).then_some("a resale profit is paid before the event has ended");
+        unsafe_choices: &[&str],
+    ) -> Answer<Applied> {
         let organiser = self.node.event_entry(event_id)?.organiser;
         let settle = move |amount| Service::SettleDebts { debts: vec![(creditor, amount)] };
         let record = Box::pin(self.run_with_typed_amount(event_id, key, amount, "still owed", settle));
-        self.node.choose_unsafely(&organiser, choice.as_slice(), record).await
+        self.node.choose_unsafely(&organiser, unsafe_choices, record).await
     }
 
     async fn check_profits_are_due(&self, event_id: u64) -> Answer<()> {
         match self.node.query(event_id, debts::profits_due_ms).await? {
-            Some(due_ms) => {
-                let reason = message!("money.early", self.node.zone(event_id).format_time(due_ms as i64));
-                Err(Problem::new(Reason::Conflict, reason).into())
-            }
+            Some(due_ms) => Err(conflict(message!("money.early", self.node.zone(event_id).format_time(due_ms as i64)))),
             None => Ok(()),
         }
     }
@@ -228,7 +229,7 @@ impl MoneyAdmin {
         if amount < self.node.query(event_id, |sale, _| sale.profit_owed()).await? {
             let reason = "amount: pays only some of the resale profits, and names no seller, so one could be paid twice. \
                  Record each payment with `onsale ctl money mark-paid`";
-            return Err(Problem::new(Reason::Conflict, reason).into());
+            return Err(conflict(reason));
         }
         Ok(())
     }
@@ -241,13 +242,12 @@ impl MoneyAdmin {
         input: &str,
         limit: &str,
         service: impl FnOnce(i64) -> Service,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let currency = self.event_currency(event_id).await?;
         let amount = onsale_prices::amount(input, &currency)
             .map_err(|reason| Problem::bad_request(reason.prefixed("amount")))?;
         if amount <= 0 {
-            let reason = message!("money.positive").prefixed("amount");
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(message!("money.positive").prefixed("amount")).into());
         }
         self.run_explaining_amount(event_id, key, service(amount), amount, limit).await
     }
@@ -260,7 +260,7 @@ impl MoneyAdmin {
         service: Service,
         amount: i64,
         limit: &str,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let order = match &service {
             Service::RefundAmount { order, .. } => Some(*order),
             Service::SettleDebts { debts } => debts.first().and_then(|(creditor, _)| creditor.order()),
@@ -307,8 +307,7 @@ impl MoneyAdmin {
         });
         let provider = provider.transpose()?;
         let organiser = request.organiser.clone();
-        let partner = request.partner_id.map(|id| self.partner_id(id));
-        let partner = partner.transpose()?;
+        let partner = request.partner_id.map(|id| self.partner_id(id)).transpose()?;
         let code = request.code.clone().unwrap_or_default();
         let mut service = request.into_service(&currency, provider, partner)?;
         if let Some(organiser) = organiser {
@@ -339,7 +338,7 @@ impl MoneyAdmin {
         call: &Call,
         RecordAgentPayment { event_id, body: request }: RecordAgentPayment,
     ) -> Answer<Applied> {
-        validate_text("reference", &request.reference, true)?;
+        require_text("reference", &request.reference)?;
         let (map, event, id) = (self.node.map(), self.node.event_entry(event_id)?, request.partner_id);
         let is_own = map.sellers.owner(id).is_some_and(|it| call.caller.can_access(it) && event.has_belonged_to(it));
         if !is_own {
@@ -361,7 +360,7 @@ impl MoneyAdmin {
 
     /// Finds a provider that serves the event. An empty name selects the event's default.
     fn provider(&self, event_id: u64, name: &str) -> Result<ShortString, Problem> {
-        let sale = onsale_core::ids::SaleId(event_id);
+        let sale = SaleId(event_id);
         let mut providers = self.node.providers().all();
         providers.retain(|provider| self.node.providers().serves(provider, sale));
         let names: Vec<&str> = providers.iter().map(|it| it.name.as_str()).collect();
@@ -387,8 +386,7 @@ impl MoneyAdmin {
     async fn export_movements(&self, _: &Call, ExportMovements { event_id, query }: ExportMovements) -> Answer<Reply> {
         let collector = match (query.partner_id, query.provider) {
             (Some(_), Some(_)) => {
-                let reason = "specify either provider or partner_id, not both";
-                return Err(Problem::bad_request(reason).into());
+                return Err(Problem::bad_request("specify either provider or partner_id, not both").into());
             }
             (Some(id), None) => Collector::Partner(self.partner_id(id)?),
             (None, Some(name)) if name == onsale_core::orders::Payment::BANK_TRANSFER => Collector::Provider(name),
@@ -411,7 +409,7 @@ impl MoneyAdmin {
             let (collector, times) = (collector.clone(), Arc::clone(&times));
             let page = self.node.read(&replica, move |sale, _| {
                 let orders =
-                    (first..first + PAGE_SIZE).filter_map(|index| collector.order_at((event_id, sale), index, &times));
+                    (first..first + PAGE_SIZE).filter_map(|index| collector.order_at(event_id, sale, index, &times));
                 // `None` ends the loop. An empty page does not, because all of its orders may belong to other
                 // collectors.
                 (first < collector.count(sale)).then(|| orders.collect::<Vec<_>>())
@@ -428,7 +426,7 @@ impl MoneyAdmin {
 
 /// Validates and logs a report that a buyer was paid.
 fn check_payment_report(call: &Call, path: &str, amount: &str) -> Result<(), Problem> {
-    validate_text("amount", amount, true)?;
+    require_text("amount", amount)?;
     tracing::info!(target: STAFF_ACTIONS_TARGET, operator = call.caller.key_id, path, amount, "payment to a buyer reported");
     Ok(())
 }

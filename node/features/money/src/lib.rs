@@ -77,6 +77,5 @@ pub fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
 
 /// Returns the event's currency and its number of decimals.
 fn currency(sale: &onsale_domain::Sale) -> (String, u8) {
-    let list = sale.price_list();
-    list.map(|(_, it)| (it.list.currency.clone(), it.list.decimals)).unwrap_or_default()
+    sale.price_list().map(|(_, it)| (it.list.currency.clone(), it.list.decimals)).unwrap_or_default()
 }

@@ -6,6 +6,7 @@ mod form;
 use std::sync::Arc;
 
 use onsale_admin::LocalNode;
+use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::money::payment_accounts::{
@@ -15,11 +16,12 @@ use onsale_api::operations::money::payment_accounts::{
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::role::Right;
 use onsale_engine::privacy::MasterKeys;
-use onsale_engine::providers::{LiveAccount, stored};
+use onsale_engine::providers::{LiveAccount, Provider, stored};
 use onsale_log::v1::PutPaymentAccount;
 use onsale_log::v1::map_change::Change;
 use onsale_payments::PaymentId;
 use onsale_payments::account::{Failure, PaymentTerms};
+use onsale_units::{Message, message};
 
 use self::form::to_stored;
 use crate::MoneyAdmin;
@@ -50,10 +52,8 @@ impl MoneyAdmin {
                 .filter(|name| !map.payment_accounts.contains_key(*name))
                 .map(str::to_owned)
                 .collect(),
-            platforms: is_operator(&call.caller).then(|| {
-                let platforms = all().filter(|it| it.kind == stored::PLATFORM);
-                platforms.map(|it| it.name.clone()).collect()
-            }),
+            platforms: is_operator(&call.caller)
+                .then(|| all().filter(|it| it.kind == stored::PLATFORM).map(|it| it.name.clone()).collect()),
             public_url: node.public_url().to_owned(),
         })
     }
@@ -68,114 +68,70 @@ impl MoneyAdmin {
         let mut account = validate(node, &name, form, &call.caller).await?;
         let old = node.map().payment_accounts.get(&account.name).cloned();
         if old.as_ref().is_some_and(|old| merchant(old) != merchant(&account)) {
-            let usage = events::usage(self, call, &account).await?;
+            let usage = self.account_usage(call, &account).await?;
             if usage.paid_orders > 0 || usage.unfinished_payments > 0 || !usage.unavailable_events.is_empty() {
-                return Err(Problem::new(Reason::Conflict, onsale_units::message!("accounts.merchant")).into());
+                return Err(conflict(message!("accounts.merchant")));
             }
         }
         if let Some(old) = old.as_ref().filter(|it| it.kind == "stripe") {
-            Box::pin(check_stripe_key(self, call, old, &account)).await?;
+            Box::pin(self.check_stripe_key(call, old, &account)).await?;
         }
         let changes_fee = old.is_some_and(|old| fee(&old) != fee(&account));
         if changes_fee {
             // Only the events remember former fees. Each records the current one when it reports its usage.
-            let usage = events::usage(self, call, &account).await?;
+            let usage = self.account_usage(call, &account).await?;
             if let Some(event_id) = usage.unavailable_events.first() {
                 let reason =
                     format!("the fee cannot change while event {event_id} is unavailable. Try again when it is back");
-                return Err(Problem::new(Reason::Conflict, reason).into());
+                return Err(conflict(reason));
             }
             account.changed_at_ms = node.now_ms();
         }
         store(node, &account).await?;
         if changes_fee {
             // An event that misses this records the new fee within a second of its next payment, and corrects its ledger.
-            let _usage = events::usage(self, call, &account).await;
+            let _usage = self.account_usage(call, &account).await;
         }
         Ok(show(node, &account))
     }
-}
 
-/// Returns the account with the form's changes, if its settings are valid.
-async fn validate(
-    node: &LocalNode,
-    name: &str,
-    form: PaymentAccountForm,
-    caller: &Caller,
-) -> Result<PutPaymentAccount, Problem> {
-    let master = master_key(node).await?;
-    let account = to_stored(form, node, name, caller, &master)?;
-    let provider = node.providers().open_stored(&account, &master);
-    let provider = provider.map_err(Problem::bad_request)?;
-    let has_public_shop = node.providers().has_any_public_shop();
-    let lacks_key = |provider: &onsale_engine::providers::Provider| {
-        provider.live_account().is_some_and(|it| it.misses_refund_notices() && (has_public_shop || it.is_public()))
-    };
-    // An account that has never had the key can still be edited.
-    if lacks_key(&provider) && !node.providers().get(&account.name).is_some_and(|it| lacks_key(&it)) {
-        return Err(Problem::bad_request(onsale_units::message!("accounts.v2_key").prefixed("api_v2_key")));
-    }
-    Ok(account)
-}
+    /// Refuses a new key with which Stripe knows none of the account's charges. The key alone says who is paid.
+    async fn check_stripe_key(&self, call: &Call, old: &PutPaymentAccount, new: &PutPaymentAccount) -> Answer<()> {
+        /// One charge may be unknown because it was made with an earlier key in Stripe's test mode.
+        const CHARGES_MAX: usize = 5;
 
-/// Returns the settings that say who is paid. Only that merchant can refund the account's payments.
-fn merchant(account: &PutPaymentAccount) -> [Option<String>; 2] {
-    let mut settings = stored::settings(account);
-    let name = if account.kind == "alipay" { "app_id" } else { "merchant_id" };
-    [name, "account_id"].map(|name| settings.remove(name))
-}
-
-/// Refuses a new key with which Stripe knows none of the account's charges. The key alone says who is paid.
-async fn check_stripe_key(
-    admin: &MoneyAdmin,
-    call: &Call,
-    old: &PutPaymentAccount,
-    new: &PutPaymentAccount,
-) -> Answer<()> {
-    /// One charge may be unknown because it was made with an earlier key in Stripe's test mode.
-    const CHARGES_MAX: usize = 5;
-
-    let node = &*admin.node;
-    let master = master_key(node).await?;
-    let [old_key, new_key] = [old, new].map(|it| stored::decrypt(it, &master)?.remove("secret_key"));
-    // Test money needs no refund, and a live key never finds it.
-    if old_key == new_key || old_key.is_some_and(|it| it.contains("_test_")) {
-        return Ok(());
-    }
-    let refusal = |message: onsale_units::Message| Problem::new(Reason::Conflict, message);
-    let (usages, unavailable) = events::usage_by_event(admin, call, new).await?;
-    let charges = Vec::from_iter(usages.into_iter().filter_map(|it| it.latest_charge).take(CHARGES_MAX));
-    if charges.is_empty() {
-        return match unavailable.first() {
-            Some(&event) => Err(refusal(onsale_units::message!("accounts.key_waits", event)).into()),
-            None => Ok(()),
-        };
-    }
-    let provider = node.providers().open_stored(new, &master).map_err(Problem::bad_request)?;
-    let Some(client) = provider.live_account() else {
-        return Ok(());
-    };
-    node.admit_account_test(&new.organiser)?;
-    for charge in charges {
-        match client.has_charge(charge).await {
-            Ok(true) => return Ok(()),
-            Ok(false) => {}
-            Err(error) => {
-                let why = error.to_string();
-                return Err(refusal(onsale_units::message!("accounts.key_untested", why)).into());
+        let node = &*self.node;
+        let master = master_key(node).await?;
+        let [old_key, new_key] = [old, new].map(|it| stored::decrypt(it, &master)?.remove("secret_key"));
+        // Test money needs no refund, and a live key never finds it.
+        if old_key == new_key || old_key.is_some_and(|it| it.contains("_test_")) {
+            return Ok(());
+        }
+        let refusal = |message: Message| Problem::new(Reason::Conflict, message);
+        let (usages, unavailable) = self.usage_by_event(call, new).await?;
+        let charges = Vec::from_iter(usages.into_iter().filter_map(|it| it.latest_charge).take(CHARGES_MAX));
+        if charges.is_empty() {
+            return match unavailable.first() {
+                Some(&event) => Err(refusal(message!("accounts.key_waits", event)).into()),
+                None => Ok(()),
+            };
+        }
+        let provider = node.providers().open_stored(new, &master).map_err(Problem::bad_request)?;
+        let Some(client) = provider.live_account() else { return Ok(()) };
+        node.admit_account_test(&new.organiser)?;
+        for charge in charges {
+            match client.has_charge(charge).await {
+                Ok(true) => return Ok(()),
+                Ok(false) => {}
+                Err(error) => {
+                    let why = error.to_string();
+                    return Err(refusal(message!("accounts.key_untested", why)).into());
+                }
             }
         }
+        Err(refusal(message!("accounts.key_foreign")).into())
     }
-    Err(refusal(onsale_units::message!("accounts.key_foreign")).into())
-}
 
-/// Returns the settings of the platform's fee as they were typed.
-fn fee(account: &PutPaymentAccount) -> [Option<String>; 2] {
-    let mut settings = stored::settings(account);
-    ["fee_percent", "fee_fixed"].map(|name| settings.remove(name))
-}
-
-impl MoneyAdmin {
     /// Tests an account's credentials at its provider, with the form's changes applied. Stores nothing.
     async fn test_payment_account(
         &self,
@@ -190,47 +146,21 @@ impl MoneyAdmin {
         } else {
             to_stored(form, node, &name, &call.caller, &master)?
         };
-        let provider = node.providers().open_stored(&account, &master);
-        let provider = provider.map_err(Problem::bad_request)?;
+        let provider = node.providers().open_stored(&account, &master).map_err(Problem::bad_request)?;
         node.admit_account_test(&account.organiser)?;
-        let Some(client) = provider.live_account() else {
-            return Ok(());
-        };
-        let failed = |error| {
-            let reason = format!("the connection test failed: {error}");
-            Problem::new(Reason::Conflict, reason)
-        };
+        let Some(client) = provider.live_account() else { return Ok(()) };
+        let failed = |error| Problem::new(Reason::Conflict, format!("the connection test failed: {error}"));
         client.test().await.map_err(failed)?;
         if let Some(currency) = query.payment_in {
             let terms = trial_terms(node, &currency, 0);
             if !client.accepts(&terms) {
-                let reason = "payment_in: must be a currency that the provider supports";
-                return Err(Problem::bad_request(reason).into());
+                return Err(Problem::bad_request("payment_in: must be a currency that the provider supports").into());
             }
             open_and_close(client, terms).await.map_err(failed)?;
         }
         Ok(())
     }
-}
 
-/// Returns the terms of a payment that nobody will make, for at least `amount`.
-pub fn trial_terms(node: &LocalNode, currency: &str, amount: i64) -> PaymentTerms {
-    let now_ms = node.now_ms();
-    PaymentTerms {
-        // No cluster has an event 0, so this payment cannot be mistaken for a real one.
-        id: PaymentId { event: 0, order: now_ms.into() },
-        amount: amount.max(10_000),
-        currency: currency.to_ascii_uppercase(),
-        started_s: now_ms / 1_000,
-    }
-}
-
-pub async fn open_and_close(account: &LiveAccount, terms: PaymentTerms) -> Result<(), Failure> {
-    account.begin(terms.clone(), terms.started_s + 600, Default::default(), None).await?;
-    account.close(terms).await.map(drop)
-}
-
-impl MoneyAdmin {
     /// Stops new payments, and deletes the account unless its payments still need it.
     async fn remove_payment_account(
         &self,
@@ -245,7 +175,7 @@ impl MoneyAdmin {
             (account.is_active, account.revision) = (false, account.revision + 1);
             store(node, &account).await?;
         }
-        let mut removal = events::usage(self, call, &account).await?;
+        let mut removal = self.account_usage(call, &account).await?;
         let is_unused = removal.paid_orders == 0 && removal.unavailable_events.is_empty();
         let is_needed = removal.unfinished_payments > 0 || !(is_unused || query.force);
         removal.is_last_account =
@@ -265,16 +195,66 @@ impl MoneyAdmin {
     }
 }
 
+/// Returns the account with the form's changes, if its settings are valid.
+async fn validate(
+    node: &LocalNode,
+    name: &str,
+    form: PaymentAccountForm,
+    caller: &Caller,
+) -> Result<PutPaymentAccount, Problem> {
+    let master = master_key(node).await?;
+    let account = to_stored(form, node, name, caller, &master)?;
+    let provider = node.providers().open_stored(&account, &master).map_err(Problem::bad_request)?;
+    let has_public_shop = node.providers().has_any_public_shop();
+    let lacks_key = |provider: &Provider| {
+        provider.live_account().is_some_and(|it| it.misses_refund_notices() && (has_public_shop || it.is_public()))
+    };
+    // An account that has never had the key can still be edited.
+    if lacks_key(&provider) && !node.providers().get(&account.name).is_some_and(|it| lacks_key(&it)) {
+        return Err(Problem::bad_request(message!("accounts.v2_key").prefixed("api_v2_key")));
+    }
+    Ok(account)
+}
+
+/// Returns the settings that say who is paid. Only that merchant can refund the account's payments.
+fn merchant(account: &PutPaymentAccount) -> [Option<String>; 2] {
+    let mut settings = stored::settings(account);
+    let name = if account.kind == "alipay" { "app_id" } else { "merchant_id" };
+    [name, "account_id"].map(|name| settings.remove(name))
+}
+
+/// Returns the settings of the platform's fee as they were typed.
+fn fee(account: &PutPaymentAccount) -> [Option<String>; 2] {
+    let mut settings = stored::settings(account);
+    ["fee_percent", "fee_fixed"].map(|name| settings.remove(name))
+}
+
+/// Returns the terms of a payment that nobody will make, for at least `amount`.
+pub fn trial_terms(node: &LocalNode, currency: &str, amount: i64) -> PaymentTerms {
+    let now_ms = node.now_ms();
+    PaymentTerms {
+        // No cluster has an event 0, so this payment cannot be mistaken for a real one.
+        id: PaymentId { event: 0, order: now_ms.into() },
+        amount: amount.max(10_000),
+        currency: currency.to_ascii_uppercase(),
+        started_s: now_ms / 1_000,
+    }
+}
+
+pub async fn open_and_close(account: &LiveAccount, terms: PaymentTerms) -> Result<(), Failure> {
+    account.begin(terms.clone(), terms.started_s + 600, Default::default(), None).await?;
+    account.close(terms).await.map(drop)
+}
+
 async fn store(node: &LocalNode, account: &PutPaymentAccount) -> Answer<()> {
     let put = Change::PutPaymentAccount(account.clone());
     node.change_for_organiser(&account.organiser, put).await
 }
 
 async fn master_key(node: &LocalNode) -> Result<Arc<MasterKeys>, Problem> {
-    node.shop_master().await.map_err(|error| {
-        let reason = format!("cannot encrypt or decrypt secrets: {error}");
-        Problem::new(Reason::Conflict, reason)
-    })
+    node.shop_master()
+        .await
+        .map_err(|error| Problem::new(Reason::Conflict, format!("cannot encrypt or decrypt secrets: {error}")))
 }
 
 fn find(node: &LocalNode, name: &str, caller: &Caller) -> Result<PutPaymentAccount, Problem> {
@@ -306,8 +286,7 @@ fn check_can_manage(node: &LocalNode, kind: &str, caller: &Caller) -> Result<(),
 fn show(node: &LocalNode, account: &PutPaymentAccount) -> PaymentAccount {
     let map = node.map();
     // The webhooks of a Stripe Connect account arrive at its platform's address.
-    let platform = map.payment_accounts.get(&account.platform);
-    let receiver = platform.map_or(account, |it| &**it);
+    let receiver = map.payment_accounts.get(&account.platform).map_or(account, |it| &**it);
     let webhooks = node.providers().get(&account.name).map(|it| it.webhooks());
     PaymentAccount {
         name: account.name.clone(),

@@ -5,7 +5,7 @@
 //! transfer.
 
 use onsale_api::responses;
-use onsale_api::responses::{OtherRefund, RefusedRefund};
+use onsale_api::responses::{OtherRefund, Payments, RefusedRefund};
 use onsale_api::text::id_text;
 use onsale_core::orders::{Charge, ChargeDisposition, OutsideKind, Payment, Stage};
 use onsale_domain::Sale;
@@ -18,16 +18,15 @@ const REFUSED_MAX: usize = 20;
 const SEARCHED_MAX: usize = 50_000;
 
 /// Lists the unfinished payments, those with stopped refunds first, and the latest that a provider refused.
-pub(crate) fn list(sale: &Sale) -> responses::Payments {
+pub(crate) fn list(sale: &Sale) -> Payments {
     let counts = sale.payment_counts();
-    let unsettled = sale.unsettled_payments();
-    let others = unsettled.filter(|it| !it.has_stopped_refund());
+    let others = sale.unsettled_payments().filter(|it| !it.has_stopped_refund());
     let newest_slots = (0..sale.payment_slot_count()).rev().take(SEARCHED_MAX);
     let recent = newest_slots.filter_map(|index| sale.payment_at(index));
     let mut refused = Vec::from_iter(recent.filter(|it| it.charges.is_empty() && !it.refusal().is_empty()));
     refused.sort_by_key(|it| std::cmp::Reverse(it.asked_at_ms));
     let payments = sale.stopped_payments().chain(others);
-    responses::Payments {
+    Payments {
         refused: refused.into_iter().take(REFUSED_MAX).map(row).collect(),
         open: counts.open,
         owing: counts.owing,

@@ -53,8 +53,7 @@ impl MoneyAdmin {
     ) -> Result<(Arc<Provider>, PaymentStatus), Problem> {
         let Some(provider) = self.node.providers().get(name).filter(|_| !name.is_empty()) else {
             self.node.providers().note_misaddressed_webhook(name);
-            let reason = format!("there is no payment provider {name:?}");
-            return Err(Problem::new(Reason::UnknownPath, reason));
+            return Err(Problem::new(Reason::UnknownPath, format!("there is no payment provider {name:?}")));
         };
         let status = provider.verify(headers, body, self.node.now_ms()).map_err(|error| {
             provider.note_rejected_webhook(&error);
@@ -150,9 +149,7 @@ impl MoneyAdmin {
                 return Ok(payments);
             }
         }
-        let handle = self.node.leading_replica(event_id)?;
-        let read = handle.read(crate::payment_list::list).await;
-        read.map_err(|failure| self.node.read_failed(failure))
+        self.node.read(&self.node.leading_replica(event_id)?, |sale, _| crate::payment_list::list(sale)).await
     }
 
     /// Refunds a charge that matches no order.
@@ -167,8 +164,7 @@ impl MoneyAdmin {
             return self.refund_unmatched(event_id, order, reference).await;
         }
         let order = OrderId(order);
-        let refund = Command::RefundCharge { order, reference };
-        self.node.command(event_id, key, refund).await
+        self.node.command(event_id, key, Command::RefundCharge { order, reference }).await
     }
 
     /// Returns whether this node's cluster map has the event.

@@ -76,22 +76,13 @@ impl Member {
 }
 
 impl MoneyAdmin {
+    /// Returns a row for each order with a group ticket. Waiting groups come first, and then the newest.
     async fn list_buying_groups(
         &self,
         call: &Call,
         ListBuyingGroups { event_id, query }: ListBuyingGroups,
     ) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
-        request.reply(self.group_report(event_id).await?)
-    }
-
-    async fn get_shop_funnel(&self, call: &Call, GetShopFunnel { event_id, query }: GetShopFunnel) -> Answer<Reply> {
-        let request = self.node.admit_table(call, query.format)?;
-        request.reply(self.shop_funnel(event_id).await?)
-    }
-
-    /// Returns a row for each order with a group ticket. Waiting groups come first, and then the newest.
-    async fn group_report(&self, event_id: u64) -> Answer<Table> {
         let (replica, event) = self.node.event_facts(event_id).await?;
         let mut members = Vec::new();
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
@@ -122,18 +113,19 @@ impl MoneyAdmin {
             ]
         });
         let header = self.node.report_header("buying-groups", Some(&event));
-        Ok(Table::new(header, &GROUP_COLUMNS, rows.collect()))
+        request.reply(Table::new(header, &GROUP_COLUMNS, rows.collect()))
     }
 
     /// Returns the visits that shops have reported, and their orders since they began to. It is empty before a report.
-    async fn shop_funnel(&self, event_id: u64) -> Answer<Table> {
+    async fn get_shop_funnel(&self, call: &Call, GetShopFunnel { event_id, query }: GetShopFunnel) -> Answer<Reply> {
+        let request = self.node.admit_table(call, query.format)?;
         let (replica, event) = self.node.event_facts(event_id).await?;
         let (entry, query) = (self.node.event_entry(event_id)?, GetVisits { event: SaleId(event_id) });
         let mut shops = self.node.query_organiser(&entry.organiser, &query).await?;
         shops.retain(|_, (_, visits)| visits.is_test == entry.test_mode);
         let (header, columns) = (self.node.report_header("shop-funnel", Some(&event)), Funnel::default().columns());
         if shops.is_empty() {
-            return Ok(Table::new(header, columns, Vec::new()));
+            return request.reply(Table::new(header, columns, Vec::new()));
         }
         let mut orders = 0_u64;
         for first in (0..event.orders).step_by(PAGE_SIZE as usize) {
@@ -152,7 +144,7 @@ impl MoneyAdmin {
             ("baskets", total.baskets),
             ("shop_orders", orders),
         ]);
-        Ok(Table::new(header, columns, rows))
+        request.reply(Table::new(header, columns, rows))
     }
 }
 

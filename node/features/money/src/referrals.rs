@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_admin::LocalNode;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller};
+use onsale_api::call::Answer;
 use onsale_api::operation::Reply;
 use onsale_api::operations::money::promotion::ListReferralLinks;
 use onsale_api::problem::Problem;
@@ -54,17 +54,13 @@ impl MoneyAdmin {
         ListReferralLinks { event_id, query }: ListReferralLinks,
     ) -> Answer<Reply> {
         let request = self.node.admit_table(call, query.format)?;
-        request.reply(self.referral_report(&call.caller, event_id, query.series).await?)
-    }
-
-    async fn referral_report(&self, caller: &Caller, event_id: u64, is_series: bool) -> Answer<Table> {
         let event = self.node.event_entry(event_id)?;
         let mut links = BTreeMap::new();
-        for date in self.node.dates_in_scope(event_id, &event.organiser, is_series) {
+        for date in self.node.dates_in_scope(event_id, &event.organiser, query.series) {
             add_date(&self.node, date, &mut links).await?;
         }
         merge_late_orders(&mut links);
-        let (map, shop) = (self.node.map(), self.node.shop_links.get().filter(|_| caller.reads_codes()));
+        let (map, shop) = (self.node.map(), self.node.shop_links.get().filter(|_| call.caller.reads_codes()));
         let rows = links.into_iter().map(|((_, currency, partner), link)| {
             let money = |minor| currency.as_ref().map_or(Cell::Empty, |it| Cell::Money(minor, it.1));
             let partner = partner
@@ -75,7 +71,7 @@ impl MoneyAdmin {
             let date = link.dates.iter().find(|it| **it == event_id).or(link.dates.last());
             let url = shop.zip(date).map(|(shop, date)| link_url(&shop.url, *date, &link.code));
             vec![
-                Cell::text(if caller.reads_codes() { link.code.as_str() } else { "(hidden)" }),
+                Cell::text(if call.caller.reads_codes() { link.code.as_str() } else { "(hidden)" }),
                 Cell::text(if date.is_some() { "active" } else { "ended" }),
                 partner.map_or(Cell::Empty, Cell::Text),
                 Cell::Text(rates.join(" / ")),
@@ -89,7 +85,7 @@ impl MoneyAdmin {
         });
         let mut header = self.node.report_header("referral-links", None);
         header.event = event.name;
-        Ok(Table::new(header, &COLUMNS, rows.collect()))
+        request.reply(Table::new(header, &COLUMNS, rows.collect()))
     }
 }
 

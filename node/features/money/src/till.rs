@@ -29,27 +29,55 @@ struct Till {
     session: Arc<Session>,
 }
 
-/// Returns the tender for money that the caller handles now, in their current cash session if they have one.
-///
-/// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
-pub fn current_tender<'a>(
-    admin: &'a MoneyAdmin,
-    caller: &'a Caller,
-    event_id: u64,
-    method: Method,
-) -> BoxFuture<'a, Tender> {
-    Box::pin(async move {
-        let organiser = admin.node.event_entry(event_id).map(|event| event.organiser);
-        let organiser = organiser.unwrap_or_default();
-        let owners = admin.node.record_owners(caller.organiser.as_deref());
-        let (covering, others) = owners.into_iter().partition(|it| covers(it, &organiser));
-        let mut tills = joined(admin, caller, covering, Freshness::PreferLatest).await;
-        // The platform's staff may since have moved to a drawer that does not cover this event.
-        if !tills.is_empty() {
-            tills.extend(joined(admin, caller, others, Freshness::Any).await);
+impl MoneyAdmin {
+    /// Returns the tender for money that the caller handles now, in their current cash session if they have one.
+    ///
+    /// It needs no quorum. If no replica of the organiser answers, it uses the sessions that this node last saw.
+    pub fn current_tender<'a>(&'a self, caller: &'a Caller, event_id: u64, method: Method) -> BoxFuture<'a, Tender> {
+        Box::pin(async move {
+            let organiser = self.node.event_entry(event_id).map(|event| event.organiser).unwrap_or_default();
+            let owners = self.node.record_owners(caller.organiser.as_deref());
+            let (covering, others) = owners.into_iter().partition(|it| covers(it, &organiser));
+            let mut tills = self.joined_tills(caller, covering, Freshness::PreferLatest).await;
+            // The platform's staff may since have moved to a drawer that does not cover this event.
+            if !tills.is_empty() {
+                tills.extend(self.joined_tills(caller, others, Freshness::Any).await);
+            }
+            tender_in(&tills, &organiser, caller, method)
+        })
+    }
+
+    /// Returns the caller's latest open session with each of the owners, or the known ones if an owner cannot be read.
+    async fn joined_tills(&self, caller: &Caller, owners: Vec<String>, freshness: Freshness) -> Vec<Till> {
+        let query = CurrentSession { clerk: caller.key_id.clone() };
+        let results = self.node.read_each(owners, &query, freshness).await;
+        let (known, mut tills) = (&self.known_tills, Vec::new());
+        for (organiser, result) in results {
+            if let Ok(session) = result.inspect_err(warn_unread) {
+                known.set_current(&organiser, &caller.key_id, session.clone());
+                tills.extend(session.map(|session| Till { organiser, session }));
+            } else {
+                tills.extend(known.of_clerk(&organiser, &caller.key_id));
+            }
         }
-        tender_in(&tills, &organiser, caller, method)
-    })
+        tills
+    }
+
+    async fn find_till(&self, caller: &Caller, id: u128) -> Result<Till, Problem> {
+        self.find_till_from(caller, "", id).await
+    }
+
+    /// Looks a session up, first among those of the `likely` organiser.
+    async fn find_till_from(&self, caller: &Caller, likely: &str, id: u128) -> Result<Till, Problem> {
+        let only = caller.organiser.as_deref();
+        match self.node.find_record(only, likely, &GetSession { id }).await? {
+            Some((organiser, session)) if is_visible(&session, caller) => {
+                self.known_tills.update(&organiser, Arc::clone(&session));
+                Ok(Till { organiser, session })
+            }
+            _ => Err(Problem::new(Reason::UnknownTill, onsale_units::message!("till.unknown"))),
+        }
+    }
 }
 
 fn tender_in(tills: &[Till], organiser: &str, caller: &Caller, method: Method) -> Tender {
@@ -64,22 +92,6 @@ fn tender_in(tills: &[Till], organiser: &str, caller: &Caller, method: Method) -
     }
 }
 
-/// Returns the caller's latest open session with each of the owners, or the known ones if an owner cannot be read.
-async fn joined(admin: &MoneyAdmin, caller: &Caller, owners: Vec<String>, freshness: Freshness) -> Vec<Till> {
-    let query = CurrentSession { clerk: caller.key_id.clone() };
-    let results = admin.node.read_each(owners, &query, freshness).await;
-    let (known, mut tills) = (&admin.known_tills, Vec::new());
-    for (organiser, result) in results {
-        if let Ok(session) = result.inspect_err(warn_unread) {
-            known.set_current(&organiser, &caller.key_id, session.clone());
-            tills.extend(session.map(|session| Till { organiser, session }));
-        } else {
-            tills.extend(known.of_clerk(&organiser, &caller.key_id));
-        }
-    }
-    tills
-}
-
 fn warn_unread(problem: &Problem) {
     tracing::warn!(why = problem.detail.as_str(), "cannot look up a clerk's cash session");
 }
@@ -88,15 +100,13 @@ fn warn_unread(problem: &Problem) {
 pub fn clerk_name(node: &LocalNode, key_id: &str) -> String {
     let map = node.map();
     let access = map.keys.get(key_id).and_then(|key| key.access.as_ref());
-    let holder = access.map(|access| access.holder.as_str());
-    holder.filter(|name| !name.is_empty()).unwrap_or(key_id).to_owned()
+    access.map(|access| access.holder.as_str()).filter(|name| !name.is_empty()).unwrap_or(key_id).to_owned()
 }
 
 /// Returns the open session that the caller opened or joined last.
 fn current<'a>(open: &'a [Till], caller: &Caller) -> Option<&'a Till> {
     let joined_ms = |till: &Till| till.session.joined_ms(&caller.key_id);
-    let joined = open.iter().filter(|till| joined_ms(till).is_some());
-    joined.max_by_key(|till| (joined_ms(till), till.session.id))
+    open.iter().filter(|till| joined_ms(till).is_some()).max_by_key(|till| (joined_ms(till), till.session.id))
 }
 
 /// A session without an owner belongs to the platform's own staff, and covers every organiser's events.
@@ -108,20 +118,4 @@ fn covers(owner: &str, organiser: &str) -> bool {
 fn is_visible(session: &Session, caller: &Caller) -> bool {
     let can_join = session.closing().is_none() && counter_of(session.partner) == counter_of(seller(caller).0);
     caller.role.may(Right::ReadMoney) || can_join || session.has_clerk(&caller.key_id)
-}
-
-async fn find(admin: &MoneyAdmin, caller: &Caller, id: u128) -> Result<Till, Problem> {
-    find_from(admin, caller, "", id).await
-}
-
-/// Looks a session up, first among those of the `likely` organiser.
-async fn find_from(admin: &MoneyAdmin, caller: &Caller, likely: &str, id: u128) -> Result<Till, Problem> {
-    let only = caller.organiser.as_deref();
-    match admin.node.find_record(only, likely, &GetSession { id }).await? {
-        Some((organiser, session)) if is_visible(&session, caller) => {
-            admin.known_tills.update(&organiser, Arc::clone(&session));
-            Ok(Till { organiser, session })
-        }
-        _ => Err(Problem::new(Reason::UnknownTill, onsale_units::message!("till.unknown"))),
-    }
 }

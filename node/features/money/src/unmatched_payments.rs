@@ -8,7 +8,7 @@ use onsale_actors::payment_worker::{PaymentLookup, Providers as _};
 use onsale_admin::refusals::map_change_failed;
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::problem::{Problem, Reason};
-use onsale_api::responses;
+use onsale_api::responses::{Applied, Charge, Payment, Payments};
 use onsale_api::text::id_text;
 use onsale_cluster::node::MapFailure;
 use onsale_core::ids::{OrderId, SaleId};
@@ -49,7 +49,7 @@ impl MoneyAdmin {
     }
 
     /// Lists the unmatched payments for one event ID, or for all.
-    pub fn unmatched_payments(&self, event_id: Option<u64>) -> responses::Payments {
+    pub fn unmatched_payments(&self, event_id: Option<u64>) -> Payments {
         let map = self.node.map();
         let matches = |id: &&UnmatchedId| event_id.is_none_or(|event_id| id.sale_id == event_id);
         let mut orders: BTreeMap<(u64, u128), Vec<(&UnmatchedId, &UnmatchedPayment)>> = BTreeMap::new();
@@ -58,7 +58,7 @@ impl MoneyAdmin {
             charges.push((id, entry));
         }
         let unmatched = u32::try_from(orders.len()).unwrap_or(u32::MAX);
-        responses::Payments {
+        Payments {
             open: 0,
             owing: 0,
             stopped: 0,
@@ -76,7 +76,7 @@ impl MoneyAdmin {
         event_id: u64,
         order: u128,
         reference: PaymentReference,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let map = self.node.map();
         let matches = |id: &UnmatchedId| {
             (id.sale_id, id.order) == (event_id, order) && id.charge.as_bytes() == reference.as_bytes()
@@ -103,8 +103,7 @@ impl MoneyAdmin {
         let updates = client.settle(SaleId(event_id), &refund, terms).await;
         let Some(updates) = updates.filter(|updates| !updates.is_empty()) else {
             let reason = format!(
-                "the payment provider {:?} did not respond or refused the request. Try \
-                 again later",
+                "the payment provider {:?} did not respond or refused the request. Try again later",
                 id.provider
             );
             return Err(Problem::new(Reason::NodeUnreachable, reason).into());
@@ -130,7 +129,7 @@ impl MoneyAdmin {
         order: u128,
         charge: Option<&str>,
         amount: Option<i64>,
-    ) -> Answer<responses::Applied> {
+    ) -> Answer<Applied> {
         let map = self.node.map();
         let candidates = Vec::from_iter(map.unmatched_payments.iter().filter(|(id, entry)| {
             (id.sale_id, id.order) == (event_id, order)
@@ -142,9 +141,7 @@ impl MoneyAdmin {
                 "a payment for an unknown event is recorded in full. Name its charge, and omit the amount",
             )
         };
-        let [(id, entry)] = candidates[..] else {
-            return Err(ambiguous().into());
-        };
+        let [(id, entry)] = candidates[..] else { return Err(ambiguous().into()) };
         let charge = Box::new(ChargeName {
             provider: ShortString::new(&id.provider).unwrap_or_default(),
             reference: PaymentReference::new(id.charge.as_bytes()).ok_or_else(ambiguous)?,
@@ -159,16 +156,11 @@ impl MoneyAdmin {
         self.update_unmatched(event_id, order, &updates).await
     }
 
-    async fn update_unmatched(
-        &self,
-        event_id: u64,
-        order: u128,
-        updates: &[Command<'_>],
-    ) -> Answer<responses::Applied> {
+    async fn update_unmatched(&self, event_id: u64, order: u128, updates: &[Command<'_>]) -> Answer<Applied> {
         let payment = PaymentId { event: event_id, order };
         self.store_unmatched(payment, updates).await?;
         // No sale applied a command, so there is no revision or log index to report.
-        Ok(responses::Applied {
+        Ok(Applied {
             event_id,
             revision: 0,
             log_index: 0,
@@ -223,11 +215,11 @@ fn map_entries(payment: PaymentId, commands: &[Command<'_>]) -> Vec<PutStray> {
     entries
 }
 
-fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]) -> responses::Payment {
+fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]) -> Payment {
     let (provider, currency) = charges
         .first()
         .map_or((String::new(), String::new()), |(id, entry)| (id.provider.clone(), entry.currency.clone()));
-    responses::Payment {
+    Payment {
         event_id: Some(event_id),
         order_id: id_text(order),
         state: "unknown".to_owned(),
@@ -237,14 +229,14 @@ fn row(event_id: u64, order: u128, charges: &[(&UnmatchedId, &UnmatchedPayment)]
         is_open: false,
         refusal: String::new(),
         charges: (charges.iter())
-            .map(|(id, entry)| responses::Charge {
+            .map(|(id, entry)| Charge {
                 charge: id.charge.clone(),
                 amount: entry.amount,
                 currency: entry.currency.clone(),
                 state: "unmatched".to_owned(),
                 failed_refunds: u16::try_from(entry.failed_refunds).unwrap_or(u16::MAX),
                 provider: id.provider.clone(),
-                ..responses::Charge::default()
+                ..Charge::default()
             })
             .collect(),
     }

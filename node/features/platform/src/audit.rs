@@ -9,7 +9,7 @@
 mod checkpoints;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
@@ -35,6 +35,7 @@ use onsale_engine::forward::ForwardedRequest;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{ExtendTrail, PutAuditKey};
 use onsale_map::{GroupId, Map, ROOT_GROUP};
+use onsale_units::lock;
 use serde::de::DeserializeOwned;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -63,10 +64,8 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 fn name_frozen(refusal: Refusal, event_id: u64) -> Refusal {
     match refusal {
         Refusal::Problem(problem) if problem.is(Reason::SaleFrozen) => {
-            let reason = format!(
-                "the sale of event {event_id} is frozen. Unfreeze it with `onsale ctl \
-                 events release`"
-            );
+            let reason =
+                format!("the sale of event {event_id} is frozen. Unfreeze it with `onsale ctl events release`");
             Problem::new(Reason::SaleFrozen, reason).with("event_id", event_id).into()
         }
         other => other,
@@ -93,13 +92,11 @@ impl PlatformAdmin {
         if let (Some(event_id), Some(organiser)) = (query.event_id, &caller.organiser) {
             self.node.check_event_owner(event_id, organiser)?;
         }
-        let visible_events = caller.organiser.as_ref().map(|_| {
-            let sales = map.actors();
-            let visible = sales.filter(|sale| caller.can_access(&sale.organiser));
-            visible.map(|sale| sale.sale_id).collect()
-        });
-        let search = Search::new(query.clone(), caller.role, visible_events);
-        let mut search = search.map_err(Problem::bad_request)?;
+        let visible_events = caller
+            .organiser
+            .as_ref()
+            .map(|_| map.actors().filter(|sale| caller.can_access(&sale.organiser)).map(|sale| sale.sale_id).collect());
+        let mut search = Search::new(query.clone(), caller.role, visible_events).map_err(Problem::bad_request)?;
         search.organiser = caller.organiser.as_deref().map(str::to_owned);
         let cluster_log = AuditLog::of_cluster(self.node.parts.cluster.audit_log());
         let search = blocking(move || {
@@ -116,8 +113,8 @@ impl PlatformAdmin {
             let params = Query { group: Some(group), ..query.clone() };
             let params = serde_urlencoded::to_string(params).unwrap_or_default();
             let local = || self.search_group(group, &search, is_limited);
-            let remote = ("GET", format!("/v1/audit?{params}"));
-            pages.push(self.call_leader(local, remote, &call.credentials).await?);
+            let path = format!("/v1/audit?{params}");
+            pages.push(self.call_leader(local, "GET", &path, &call.credentials).await?);
         }
         self.check_no_event_moved(&map)?;
         Ok(search.merge(pages))
@@ -152,8 +149,8 @@ impl PlatformAdmin {
         // must reach that length before it is signed.
         let mut size = 0;
         for group in map.groups.keys().copied().chain([ROOT_GROUP]) {
-            let remote = ("POST", format!("/v1/audit/groups/{group}/tree-heads"));
-            let result = self.call_leader(|| self.record_all_tree_heads(group), remote, &call.credentials);
+            let path = format!("/v1/audit/groups/{group}/tree-heads");
+            let result = self.call_leader(|| self.record_all_tree_heads(group), "POST", &path, &call.credentials);
             size = result.await?.size.max(size);
         }
         self.check_no_event_moved(&map)?;
@@ -189,12 +186,10 @@ impl PlatformAdmin {
             let cluster_log = cluster.audit_log();
             let heads = self.with_trees(group, move |trees| trees.new_tree_heads(group, &logs, &cluster_log));
             for heads in heads.await?.chunks(HEADS_MAX) {
-                let heads = heads.to_vec();
-                self.node.change_map(Change::ExtendTrail(ExtendTrail { tree_heads: heads })).await?;
+                self.node.change_map(Change::ExtendTrail(ExtendTrail { tree_heads: heads.to_vec() })).await?;
             }
         }
-        let size = cluster.audit_log().len() as u64;
-        Ok(RecordedTreeHeads { size })
+        Ok(RecordedTreeHeads { size: cluster.audit_log().len() as u64 })
     }
 
     /// Exports a page of one audit log, with one record on each line.
@@ -220,8 +215,7 @@ impl PlatformAdmin {
                     Some(AuditLog::of_cluster(own))
                 } else {
                     // Only the leader knows whether this node is behind or the log ends earlier.
-                    let logs = self.audit_logs(ROOT_GROUP, AuditScope::All, |_| true);
-                    logs.await?.pop()
+                    self.audit_logs(ROOT_GROUP, AuditScope::All, |_| true).await?.pop()
                 }
             }
             None => {
@@ -249,8 +243,7 @@ impl PlatformAdmin {
         let cluster = &self.node.parts.cluster;
         let replica = cluster.group(group).ok_or_else(|| self.node.redirect_to_leader(group))?;
         if group == ROOT_GROUP {
-            let proof = replica.read_barrier().await;
-            proof.map_err(|failure| self.node.read_failed(ReadFailure::Unproved(failure)))?;
+            replica.read_barrier().await.map_err(|failure| self.node.read_failed(ReadFailure::Unproved(failure)))?;
             return Ok(vec![AuditLog::of_cluster(cluster.audit_log())]);
         }
         let sales = self.node.router().sales.audit_logs(group, scope, |id| wanted(id.0)).await;
@@ -258,14 +251,12 @@ impl PlatformAdmin {
         // A sale that is paused for a move is in neither group. If an event of this group is missing for that reason,
         // fail with an error that the caller retries.
         let map = cluster.map();
-        let assignments = map.assignments.iter();
-        let mut expected = assignments.filter(|(id, it)| it.group == group && wanted(**id));
+        let mut expected = map.assignments.iter().filter(|(id, it)| it.group == group && wanted(**id));
         let is_missing = |id: u64| sales.iter().all(|(sale, _)| sale.0 != id);
         if expected.any(|(id, it)| it.moving.is_some() && is_missing(*id)) {
             return Err(no_leader());
         }
-        let logs = sales.iter().flat_map(|(id, logs)| AuditLog::of_event(id.0, logs));
-        Ok(logs.collect())
+        Ok(sales.iter().flat_map(|(id, logs)| AuditLog::of_event(id.0, logs)).collect())
     }
 
     /// Fails if an event has changed groups since `before`. Groups are queried one by one, so both may have missed it.
@@ -273,10 +264,8 @@ impl PlatformAdmin {
         let now = self.node.map();
         let mut assignments = now.assignments.iter();
         // `came_by` identifies the move that brought the event to its group.
-        let moved = assignments.find(|(id, current)| {
-            let previous = before.assignment(**id);
-            previous.is_some_and(|it| it.came_by != current.came_by)
-        });
+        let moved =
+            assignments.find(|(id, current)| before.assignment(**id).is_some_and(|it| it.came_by != current.came_by));
         match moved {
             Some((event_id, _)) => Err(event_moved(*event_id)),
             None => Ok(()),
@@ -306,8 +295,7 @@ impl PlatformAdmin {
             let secret = secret.to_vec().into();
             self.node.change_map(Change::PutAuditKey(PutAuditKey { secret })).await?;
         }
-        let secret = cluster.audit_log().secret();
-        let secret = secret.ok_or_else(|| internal("the cluster has no audit key"))?;
+        let secret = cluster.audit_log().secret().ok_or_else(|| internal("the cluster has no audit key"))?;
         Ok(Signer::new(&secret))
     }
 
@@ -319,23 +307,24 @@ impl PlatformAdmin {
     ) -> Result<T, Problem> {
         let trees = Arc::clone(&self.audit_trees);
         let work = move || {
-            let mut trees = trees.lock().unwrap_or_else(PoisonError::into_inner);
+            let mut trees = lock(&trees);
             work(trees.entry(group).or_default())
         };
         blocking(work).await
     }
 
-    /// Calls `local`, or sends the `remote` method and path to the group's leader. It retries during an election,
-    /// because a request that spans all groups would otherwise fail whenever one of them has no leader.
+    /// Calls `local`, or sends the request to the group's leader. It retries during an election, because a request
+    /// that spans all groups would otherwise fail whenever one of them has no leader.
     async fn call_leader<T: DeserializeOwned, F: Future<Output = Answer<T>>>(
         &self,
         local: impl Fn() -> F,
-        remote: (&str, String),
+        method: &str,
+        path_and_query: &str,
         credentials: &(String, String),
     ) -> Result<T, Problem> {
         let deadline = Instant::now() + LEADER_TIMEOUT;
         loop {
-            let result = self.follow_redirect(local().await, remote.clone(), credentials);
+            let result = self.follow_redirect(local().await, method, path_and_query, credentials);
             match result.await {
                 Err(problem) if problem.is_transient() && Instant::now() < deadline => {}
                 answer => return answer,
@@ -348,7 +337,8 @@ impl PlatformAdmin {
     async fn follow_redirect<T: DeserializeOwned>(
         &self,
         local: Answer<T>,
-        (method, path_and_query): (&str, String),
+        method: &str,
+        path_and_query: &str,
         credentials: &(String, String),
     ) -> Result<T, Problem> {
         let (node, address) = match local {
@@ -361,7 +351,7 @@ impl PlatformAdmin {
         };
         let hop = ForwardedRequest {
             method: method.into(),
-            path_and_query,
+            path_and_query: path_and_query.into(),
             headers: vec![credentials.clone()],
             body: Bytes::new(),
         };

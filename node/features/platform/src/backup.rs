@@ -61,9 +61,7 @@ impl PlatformAdmin {
 
     /// Writes to the running backup and reads it. Returns its location, or `None` if there is no backup.
     pub(crate) async fn probe_backup(&self) -> Result<Option<String>, ProbeFailure> {
-        let Some(service) = self.node.backup.service.get().filter(|_| self.node.has_backup()) else {
-            return Ok(None);
-        };
+        let Some(service) = self.node.backup.service.get().filter(|_| self.node.has_backup()) else { return Ok(None) };
         let deadline = Instant::now() + START_TIMEOUT;
         while service.progress().state == "starting" && Instant::now() < deadline {
             sleep(Duration::from_millis(100)).await;
@@ -107,9 +105,7 @@ impl PlatformAdmin {
     /// Keeps the settings and the key, so that the same backup can be continued.
     async fn stop_backup(&self, _: &Call, _: StopBackup) -> Answer<()> {
         self.changeable_backup()?;
-        let Some(mut put) = self.node.map().active_backup().cloned() else {
-            return Ok(());
-        };
+        let Some(mut put) = self.node.map().active_backup().cloned() else { return Ok(()) };
         put.is_on = false;
         let change = DestinationChange::new("backup", "").value("location", &put.location, "");
         self.store_backup(put, change).await
@@ -135,8 +131,7 @@ impl PlatformAdmin {
         let mut before = known.as_ref().map(|it| it.settings.clone()).unwrap_or_default();
         if settings.is_bucket() && settings.secret_access_key.is_empty() {
             if (&settings.endpoint, &settings.access_key_id) != (&before.endpoint, &before.access_key_id) {
-                let reason = message!("backup.required").prefixed("secret_access_key");
-                return Err(Problem::bad_request(reason).into());
+                return Err(Problem::bad_request(message!("backup.required").prefixed("secret_access_key")).into());
             }
             settings.secret_access_key.clone_from(&before.secret_access_key);
         }
@@ -148,8 +143,7 @@ impl PlatformAdmin {
         };
         let destination = Destination { settings: settings.clone(), key };
         let patience_s = service.config.patience_s;
-        let tested = self.probe_destination(service, &destination).await;
-        tested.map_err(|it| Problem::bad_request(it.detail))?;
+        self.probe_destination(service, &destination).await.map_err(|it| Problem::bad_request(it.detail))?;
 
         let put = stored::encrypt(destination, &master);
         let mut put = put.ok_or_else(|| internal("cannot encrypt the backup's secrets"))?;

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use onsale_admin::refusals::{internal, map_change_failed};
+use onsale_admin::refusals::{conflict, internal, map_change_failed};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::platform::feature_flags::{ListFeatureFlags, SetFeatureFlag};
@@ -76,16 +76,14 @@ impl PlatformAdmin {
                 Err(failure) => return Err(map_change_failed(failure)),
             }
         }
-        let reason = "another request is changing this feature flag. Check its state and try again";
-        Err(Problem::new(Reason::Conflict, reason).into())
+        Err(conflict("another request is changing this feature flag. Check its state and try again"))
     }
 }
 
 /// Builds the change, and checks that its events and channels exist.
 fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> {
     let mut seed = [0; 16];
-    let result = SystemRandom::new().fill(&mut seed);
-    result.map_err(|_| internal("the system's random number generator failed"))?;
+    SystemRandom::new().fill(&mut seed).map_err(|_| internal("the system's random number generator failed"))?;
     let existing = map.feature_flags.get(&request.name);
     let put = request.apply_to(existing, seed)?;
     if existing.is_none() && map.feature_flags.len() >= FEATURE_FLAGS_MAX {
@@ -98,8 +96,7 @@ fn build_change(map: &Map, request: &SetRelease) -> Result<PutRelease, Problem> 
     }
     let is_used = |channel: &u16| map.partners.values().any(|it| it.channel == *channel);
     if let Some(channel) = request.channels.iter().flatten().find(|it| !is_used(it)) {
-        let reason = format!("channels: no partner sells through channel {channel}");
-        return Err(Problem::bad_request(reason));
+        return Err(Problem::bad_request(format!("channels: no partner sells through channel {channel}")));
     }
     Ok(put)
 }

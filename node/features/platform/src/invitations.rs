@@ -33,8 +33,7 @@ impl PlatformAdmin {
                      old. Create another with `onsale ctl nodes invite`";
                 Problem::new(Reason::UnknownInvitation, reason)
             };
-            let invitation = map.invitations.get(&id);
-            let invitation = invitation.filter(|it| it.until_ms > self.node.now_ms());
+            let invitation = map.invitations.get(&id).filter(|it| it.until_ms > self.node.now_ms());
             let encrypted = invitation.ok_or_else(unknown)?.sealed.clone();
             let take = Change::TakeInvitation(TakeInvitation { id });
             match self.node.change_map(take).await {

@@ -7,6 +7,7 @@ use std::sync::Arc;
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_actors::SaleHandle;
 use onsale_admin::refusals::{internal, map_change_failed};
@@ -86,8 +87,7 @@ impl PlatformAdmin {
         let mut keyring = map.keyring.clone().unwrap_or_default();
         // There is no keyring before the first rotation, so take the key from a node that can read its data.
         if keyring.key_ids.is_empty() {
-            let mut reachable = statuses.iter().flatten();
-            let matching = reachable.find(|it| it.key_id != 0 && !it.is_mismatched);
+            let matching = statuses.iter().flatten().find(|it| it.key_id != 0 && !it.is_mismatched);
             keyring.key_ids.extend(matching.map(|it| it.key_id));
         }
         // If no node has the key, take its ID from the first sale that has encrypted data.
@@ -187,7 +187,7 @@ impl PlatformAdmin {
             "1 if the node has encrypted data, and its master key is missing or does not open it.",
         )?;
         registry.register(Box::new(mismatch.clone()))?;
-        tokio::spawn(self.watch_keys(mismatch));
+        tokio::spawn(self.watch_keys(mismatch).boxed());
         Ok(())
     }
 
@@ -265,8 +265,7 @@ impl PlatformAdmin {
                 }
             }
             if !keys.is_empty() {
-                let rewrap = Service::RewrapEnvelopes { keys };
-                self.node.run_for_actor(event_id, IdempotencyKey(0), rewrap).await?;
+                self.node.run_for_actor(event_id, IdempotencyKey(0), Service::RewrapEnvelopes { keys }).await?;
             }
         }
         Ok(())

@@ -29,13 +29,15 @@ mod schedules;
 mod steps;
 
 use std::path::{Path, PathBuf};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use anyhow::Context as _;
+use futures::FutureExt as _;
 use onsale_api::responses::MigrationReport;
 use onsale_backup::in_place::MIGRATION_COPY;
 use onsale_cluster::components::Components;
 use onsale_map::level;
+use onsale_units::lock;
 
 use self::record::Record;
 use crate::PlatformAdmin;
@@ -76,7 +78,7 @@ impl Migration {
     }
 
     fn record(&self) -> MutexGuard<'_, Record> {
-        self.record.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.record)
     }
 }
 
@@ -85,13 +87,13 @@ impl PlatformAdmin {
     pub fn start_migration(self: &Arc<Self>, migration: Option<Migration>) {
         if let Some(migration) = migration.map(Arc::new) {
             if !migration.is_finished() {
-                tokio::spawn(Arc::clone(self).run_migration(Arc::clone(&migration)));
+                tokio::spawn(Arc::clone(self).run_migration(Arc::clone(&migration)).boxed());
             }
             let _already_set = self.migration.set(migration);
         }
-        tokio::spawn(Arc::clone(self).run_event_jobs());
-        tokio::spawn(Arc::clone(self).run_schedule_sync());
-        tokio::spawn(Arc::clone(self).maintain_organisers());
+        tokio::spawn(Arc::clone(self).run_event_jobs().boxed());
+        tokio::spawn(Arc::clone(self).run_schedule_sync().boxed());
+        tokio::spawn(Arc::clone(self).maintain_organisers().boxed());
     }
 
     /// Returns why the node does not serve yet, if a migration is the reason.

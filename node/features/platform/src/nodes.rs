@@ -58,8 +58,7 @@ impl PlatformAdmin {
             logs.set_filter(&filter).map_err(|reason| Problem::bad_request(format!("filter: {reason}")))?;
             tracing::info!(filter, "the log filter was changed");
         }
-        let filter = logs.filter();
-        Ok(LogFilter { filter })
+        Ok(LogFilter { filter: logs.filter() })
     }
 
     async fn get_trace_sampling(&self, _: &Call, GetSampling { node_id }: GetSampling) -> Answer<Sampling> {
@@ -78,8 +77,7 @@ impl PlatformAdmin {
             tracer.set_ratio(ratio).map_err(|reason| Problem::bad_request(format!("ratio: {reason}")))?;
             tracing::info!(ratio, "the trace sampling ratio was changed");
         }
-        let ratio = tracer.ratio();
-        Ok(Sampling { ratio })
+        Ok(Sampling { ratio: tracer.ratio() })
     }
 
     /// Lists the nodes. `fatal_zones` are the zones whose failure would cost a group its majority.
@@ -161,19 +159,16 @@ impl PlatformAdmin {
                 http_address: node.http_address,
                 state: onsale_log::v1::NodeState::Learner.into(),
             };
-            let result = cluster.add_node(put).await;
-            result.map_err(|failure| self.node.admin_failed(failure))
+            cluster.add_node(put).await.map_err(|failure| self.node.admin_failed(failure))
         })
     }
 
     async fn promote_node(&self, _: &Call, PromoteNode { node_id }: PromoteNode) -> Answer<()> {
-        let result = self.node.parts.cluster.promote(node_id).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.promote(node_id).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     async fn drain_node(&self, _: &Call, DrainNode { node_id }: DrainNode) -> Answer<()> {
-        let result = self.node.parts.cluster.drain(node_id).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.drain(node_id).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     /// Accepts a node's new data directory in place of a lost one.
@@ -184,8 +179,7 @@ impl PlatformAdmin {
 
     async fn set_addresses(&self, _: &Call, SetNodeAddresses { node_id, body }: SetNodeAddresses) -> Answer<()> {
         body.check()?;
-        let partner = body.partner_address.as_deref();
-        let http = body.http_address.as_deref();
+        let (partner, http) = (body.partner_address.as_deref(), body.http_address.as_deref());
         let cluster = &self.node.parts.cluster;
         let result = cluster.set_addresses(node_id, &body.peer_address, partner, http).await;
         result.map_err(|failure| self.node.admin_failed(failure))
@@ -196,8 +190,7 @@ impl PlatformAdmin {
             let result = self.node.parts.cluster.reduce_redundancy(node_id).await;
             result.map_err(|failure| self.node.admin_failed(failure))?;
         }
-        let result = self.node.parts.cluster.remove(node_id).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.remove(node_id).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     /// Merges the views of all nodes, because each knows only its own replicas, and only a leader knows its followers' lag.
@@ -264,7 +257,6 @@ impl PlatformAdmin {
         GroupList { groups: groups.collect(), silent_nodes: Vec::new() }
     }
 
-    /// Transfers a group's leadership.
     async fn transfer_leadership(
         &self,
         _: &Call,
@@ -279,24 +271,20 @@ impl PlatformAdmin {
         }
         let placement = map.groups.get(&group);
         if placement.is_some_and(|it| !it.replicas.contains(&to)) {
-            let reason = format!("node {to} has no replica of group {group}");
-            let problem = Problem::new(Reason::Conflict, reason);
+            let problem = Problem::new(Reason::Conflict, format!("node {to} has no replica of group {group}"));
             return Err(problem.with("node_id", to).into());
         }
-        let result = cluster.transfer_leader(group, to).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        cluster.transfer_leader(group, to).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     async fn take_snapshot(&self, _: &Call, TakeSnapshot { group_id: group }: TakeSnapshot) -> Answer<()> {
         self.node.check_group(group)?;
-        let result = self.node.parts.cluster.snapshot(group).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.snapshot(group).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     async fn rebuild_replica(&self, _: &Call, RebuildReplica { group_id: group }: RebuildReplica) -> Answer<()> {
         self.node.check_group(group)?;
-        let result = self.node.parts.cluster.rebuild(group).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.rebuild(group).await.map_err(|failure| self.node.admin_failed(failure))
     }
 }
 

@@ -18,6 +18,7 @@ use std::path::PathBuf;
 use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::platform::problems::ListProblems;
@@ -124,8 +125,8 @@ impl PlatformAdmin {
     /// Starts the tasks that detect and email problems. They are separate, so a slow mail server hides nothing.
     pub fn watch_problems(self: &Arc<Self>, settings: Settings) {
         self.problems.recipients.get_or_init(|| settings.recipients);
-        tokio::spawn(Arc::clone(self).detect_problems(settings.registry));
-        tokio::spawn(Arc::clone(self).email_problems(settings.language, settings.file));
+        tokio::spawn(Arc::clone(self).detect_problems(settings.registry).boxed());
+        tokio::spawn(Arc::clone(self).email_problems(settings.language, settings.file).boxed());
     }
 
     async fn get_problems(&self, _: &Call, ListProblems { query }: ListProblems) -> Answer<PlatformProblems> {

@@ -8,6 +8,7 @@ use std::collections::BTreeMap;
 use onsale_actors::moves::{MoveFailure, Rewrite};
 use onsale_admin::refusals::{internal, no_leader};
 use onsale_admin::routes::{Call, Routes};
+use onsale_admin::type_erased::blocking;
 use onsale_api::call::Answer;
 use onsale_api::operations::platform::reinstate::ReapplyChanges;
 use onsale_api::problem::{Problem, Reason};
@@ -30,7 +31,7 @@ impl PlatformAdmin {
         self.node.leading_replica(event_id)?;
         let image = self.node.query(event_id, |sale, _| sale.image()).await?;
         let (is_dry_run, now_ms) = (request.dry_run, self.node.confirmed_ms());
-        let dry_run = tokio::task::spawn_blocking(move || {
+        let dry_run = blocking(move || {
             let (recording, choices) = onsale_backup::reapply::read_request(&request)?;
             let merged = recording.merge(&image.state(), &choices, now_ms);
             let (_, report) = merged.map_err(|error| Problem::new(Reason::Conflict, format!("{error:#}")))?;
@@ -74,8 +75,7 @@ fn target(map: &Map, event_id: u64) -> Result<GroupId, Problem> {
         .filter(|_| map.sales.contains_key(&event_id))
         .ok_or_else(|| Problem::unknown_event(event_id))?;
     if assignment.moving.is_some() {
-        let reason = "the event is still being moved. Try again in a few seconds";
-        return Err(Problem::new(Reason::Busy, reason));
+        return Err(Problem::new(Reason::Busy, "the event is still being moved. Try again in a few seconds"));
     }
     let mut events: BTreeMap<GroupId, usize> = map.groups.keys().map(|group| (*group, 0)).collect();
     for sale in map.sales.values() {

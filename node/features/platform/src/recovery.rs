@@ -16,7 +16,8 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, bail};
-use onsale_admin::refusals::map_change_failed;
+use futures::FutureExt as _;
+use onsale_admin::refusals::{conflict, map_change_failed};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::platform::recovery::{AcknowledgeRecovery, GetRecovery, ResumeRecovery};
@@ -56,8 +57,8 @@ struct Attempt {
 
 impl PlatformAdmin {
     pub fn start_recoveries(self: &Arc<Self>) {
-        tokio::spawn(Arc::clone(self).run_recoveries());
-        tokio::spawn(Arc::clone(self).delete_leftovers());
+        tokio::spawn(Arc::clone(self).run_recoveries().boxed());
+        tokio::spawn(Arc::clone(self).delete_leftovers().boxed());
     }
 
     async fn run_recoveries(self: Arc<Self>) {
@@ -214,11 +215,8 @@ impl PlatformAdmin {
 
     /// Returns whether a recovery waits for a person, and whether its report does.
     pub(crate) fn recovery_problems(&self) -> (bool, bool) {
-        self.node
-            .map()
-            .recovery
-            .as_deref()
-            .map_or((false, false), |it| (!it.obstacle.is_empty(), has_open_decisions(it)))
+        let map = self.node.map();
+        map.recovery.as_deref().map(|it| (!it.obstacle.is_empty(), has_open_decisions(it))).unwrap_or_default()
     }
 
     /// Ends a step that waits for the operator, or cannot end by itself.
@@ -244,13 +242,9 @@ impl PlatformAdmin {
 
     /// Records that an operator has dealt with the report, which lets the old data expire.
     async fn acknowledge_recovery(&self, _: &Call, _: AcknowledgeRecovery) -> Answer<()> {
-        let Some(recovery) = self.node.map().recovery.clone() else {
-            return Ok(());
-        };
+        let Some(recovery) = self.node.map().recovery.clone() else { return Ok(()) };
         if recovery.step() != RecoveryStep::Done {
-            return Err(
-                Problem::new(Reason::Conflict, "the recovery has not finished, so its report may still grow").into()
-            );
+            return Err(conflict("the recovery has not finished, so its report may still grow"));
         }
         self.update_recovery(&recovery, |it| it.is_acknowledged = true).await.map_err(update_failed)
     }

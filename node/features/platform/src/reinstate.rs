@@ -10,6 +10,7 @@ mod blocks;
 use onsale_actors::codec::record;
 use onsale_admin::commands::step;
 use onsale_admin::places::with_seat_name;
+use onsale_admin::refusals::conflict;
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::operations::platform::reinstate::ReinstateOrder;
@@ -20,7 +21,7 @@ use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{IdempotencyKey, SeatRef};
 use onsale_core::order::{Order, OrderState};
 use onsale_core::orders::{ChargeName, Money};
-use onsale_core::rejection::Rejection;
+use onsale_core::rejection::{PassFault, Rejection};
 use onsale_core::venue::SectionPlan;
 use onsale_core::waiting_room::Token;
 use onsale_domain::command::Command;
@@ -55,8 +56,7 @@ impl PlatformAdmin {
         }
         let is_different = |existing: &Order| existing.hold != lost.hold || existing.partner != partner;
         if existing.as_ref().is_some_and(is_different) {
-            let reason = "another order has the same ID";
-            return Err(Problem::new(Reason::AlreadyExists, reason).into());
+            return Err(Problem::new(Reason::AlreadyExists, "another order has the same ID").into());
         }
         let blocks = self.usable_blocks(event_id, &lost).await?;
         // Recreate a missing order. Then either restore its tickets or repeat its cancellation.
@@ -67,8 +67,7 @@ impl PlatformAdmin {
         }
         if lost.acknowledged == Acknowledged::Confirmed {
             self.unblock_unused(event_id, key, order).await?;
-            let tickets = self.node.query(event_id, move |sale, _| sale.tickets(order));
-            let tickets = tickets.await?.unwrap_or_default();
+            let tickets = self.node.query(event_id, move |sale, _| sale.tickets(order)).await?.unwrap_or_default();
             // Repeat the reissues, so that a replaced barcode does not become valid again.
             for ticket in &tickets {
                 let place = ticket.number.place;
@@ -94,9 +93,7 @@ impl PlatformAdmin {
 
     /// Refuses to give the order another number if its barcodes, which contain that number, must stay valid.
     async fn check_number(&self, event_id: u64, lost: &LostOperation) -> Answer<()> {
-        let Some(number) = lost.number.filter(|_| lost.keeps_codes) else {
-            return Ok(());
-        };
+        let Some(number) = lost.number.filter(|_| lost.keeps_codes) else { return Ok(()) };
         let next = self.node.query(event_id, |sale, _| sale.counts().orders + 1).await?;
         if next == number as usize {
             return Ok(());
@@ -145,7 +142,7 @@ impl PlatformAdmin {
                     let release = Command::ReleaseHold { hold };
                     self.release_and_reblock(event_id, step(key, 2), lost.seller, release, blocks).await?;
                 }
-                return Err(Problem::new(Reason::Conflict, reason).into());
+                return Err(conflict(reason));
             }
         }
         // Without a provider, the partner collected the money, and confirming the hold is enough.
@@ -171,27 +168,25 @@ impl PlatformAdmin {
         if sold.await? {
             return Ok(());
         }
-        let reason = "the payment was recorded, but no order was created. See `onsale ctl payments list`";
-        Err(Problem::new(Reason::Conflict, reason).into())
+        Err(conflict("the payment was recorded, but no order was created. See `onsale ctl payments list`"))
     }
 
     /// Describes how the hold differs from the acknowledged order, if it does.
     async fn hold_mismatch(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<String>> {
         let lost = lost.clone();
-        self.node
-            .query(event_id, move |sale, _| {
-                // `primary_places` gives one place for each ticket, even if the ticket occupies several.
-                if sale.primary_places(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
-                    return Some("the order's hold has different seats".to_owned());
-                }
-                let priced = sale.price_of_hold(lost.hold);
-                let new = priced.map(|priced| (priced.price.total, priced.price_list.list.currency.clone()));
-                // There is no mismatch if the original price is unknown, or equals the current one.
-                let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
-                let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
-                Some(format!("it cost {total} {currency} in minor units, and would cost {new} now"))
-            })
-            .await
+        let read = self.node.query(event_id, move |sale, _| {
+            // `primary_places` gives one place for each ticket, even if the ticket occupies several.
+            if sale.primary_places(&sale.hold(lost.hold)?.seats).as_slice() != lost.seats {
+                return Some("the order's hold has different seats".to_owned());
+            }
+            let priced = sale.price_of_hold(lost.hold);
+            let new = priced.map(|priced| (priced.price.total, priced.price_list.list.currency.clone()));
+            // There is no mismatch if the original price is unknown, or equals the current one.
+            let (total, currency) = lost.price.filter(|old| Some(old) != new.as_ref())?;
+            let new = new.map_or("nothing".into(), |(total, code)| format!("{total} {code}"));
+            Some(format!("it cost {total} {currency} in minor units, and would cost {new} now"))
+        });
+        read.await
     }
 
     async fn recreate_hold(
@@ -233,7 +228,7 @@ impl PlatformAdmin {
             token,
             options: lost.options.as_ref(),
         };
-        let fault = onsale_core::rejection::PassFault::AnotherPassUsed;
+        let fault = PassFault::AnotherPassUsed;
         let own_pass_reason = Problem::rejected(Rejection::PassInvalid { fault }).reason;
         let result = self.submit_hold(event_id, step(key, 6), lost, hold, blocks);
         match result.await {
@@ -258,7 +253,6 @@ impl PlatformAdmin {
             .map_err(|_| Problem::bad_request("seats and price: exceed the limits of a single hold"))?;
         record::mark_pass_verified(&mut record);
         let names = self.node.seat_names(&self.node.leading_replica(event_id)?).await?;
-        let result = self.hold_blocked(event_id, key, record, blocks).await;
-        Ok(result.map_err(|problem| with_seat_name(problem, &names))?)
+        Ok(self.hold_blocked(event_id, key, record, blocks).await.map_err(|problem| with_seat_name(problem, &names))?)
     }
 }

@@ -1,10 +1,10 @@
 //! The lock that `onsale ctl rollout` holds while it restarts nodes.
 
-use onsale_admin::refusals::map_change_failed;
+use onsale_admin::refusals::{conflict, map_change_failed};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operations::platform::upgrade::SetRolloutLock;
-use onsale_api::problem::{Problem, Reason};
+use onsale_api::problem::Problem;
 use onsale_api::requests::LockRollout;
 use onsale_api::timestamp;
 use onsale_cluster::node::MapFailure;
@@ -43,7 +43,7 @@ impl PlatformAdmin {
                     "another rollout has the lock{held}. Wait until it ends. If it was interrupted, its lock expires by \
                      itself"
                 );
-                Err(Problem::new(Reason::Conflict, reason).into())
+                Err(conflict(reason))
             }
             Err(failure) => Err(map_change_failed(failure)),
         }

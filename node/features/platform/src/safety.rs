@@ -13,7 +13,7 @@ use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::platform::safety::{ListUnsafeEventSettings, ListUnsafeSettings};
 use onsale_api::safety::{UnsafeSetting, UnsafeSettings};
 use onsale_auth::role::Right;
-use onsale_units::message;
+use onsale_units::{Message, message};
 
 use crate::PlatformAdmin;
 
@@ -36,13 +36,9 @@ impl PlatformAdmin {
         }
         if caller.organiser.is_none() && caller.role.may(Right::ManageNodes) {
             found.settings.extend(Box::pin(self.unsafe_backup_settings()).await);
-            found.settings.extend(self.migration_copies().into_iter().map(|(node, path)| UnsafeSetting {
-                kind: "migration_copy".to_owned(),
-                event_id: None,
-                subject: format!("node {node}: {path}"),
-                risk: message!("unsafe.copy"),
-                remedy: message!("unsafe.copy_fix"),
-                fix: None,
+            found.settings.extend(self.migration_copies().into_iter().map(|(node, path)| {
+                let subject = format!("node {node}: {path}");
+                setting("migration_copy", &subject, message!("unsafe.copy"), message!("unsafe.copy_fix"))
             }));
         }
         if caller.role.may(Right::Refund) {
@@ -74,13 +70,13 @@ impl PlatformAdmin {
             stored.map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
                 && provider.live_account().is_some_and(|it| it.misses_refund_notices())
         });
-        Vec::from_iter(providers.iter().map(|provider| UnsafeSetting {
-            kind: "no_refund_notices".to_owned(),
-            event_id: None,
-            subject: provider.name.as_str().to_owned(),
-            risk: message!("unsafe.v2_key"),
-            remedy: message!("unsafe.v2_key_fix"),
-            fix: None,
+        Vec::from_iter(providers.iter().map(|it| {
+            setting("no_refund_notices", it.name.as_str(), message!("unsafe.v2_key"), message!("unsafe.v2_key_fix"))
         }))
     }
+}
+
+/// Returns a setting that concerns no particular event, and that no request fixes.
+fn setting(kind: &str, subject: &str, risk: Message, remedy: Message) -> UnsafeSetting {
+    UnsafeSetting { kind: kind.into(), event_id: None, subject: subject.into(), risk, remedy, fix: None }
 }

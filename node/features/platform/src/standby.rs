@@ -14,6 +14,7 @@ use onsale_api::operations::platform::standby::{ActivateStandby, GetStandby, Mak
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::responses::{Standby, StandbyGroup, TakenOver};
 use onsale_api::timestamp;
+use onsale_cluster::SalesStop;
 use onsale_cluster::node::{AdminFailure, ForcedTakeover, SiteProgress};
 use onsale_core::ids::SaleId;
 use onsale_map::AcceptedLoss;
@@ -29,14 +30,13 @@ pub(crate) fn routes(routes: &mut Routes<'_, PlatformAdmin>) {
 
 impl PlatformAdmin {
     /// Returns why this node must not sell or admit, if it must not.
-    pub fn sales_stop(&self) -> Option<onsale_cluster::SalesStop> {
+    pub fn sales_stop(&self) -> Option<SalesStop> {
         self.node.parts.cluster.sales_stop()
     }
 
     /// Makes a node without replicas a standby.
     async fn stand_by(&self, _: &Call, MakeStandby { node_id }: MakeStandby) -> Answer<()> {
-        let result = self.node.parts.cluster.make_standby(node_id).await;
-        result.map_err(|failure| self.node.admin_failed(failure))
+        self.node.parts.cluster.make_standby(node_id).await.map_err(|failure| self.node.admin_failed(failure))
     }
 
     async fn get_standby(&self, _: &Call, GetStandby { query }: GetStandby) -> Answer<Standby> {
@@ -53,8 +53,7 @@ impl PlatformAdmin {
     }
 
     async fn switch_site(&self, site: &str) -> Answer<TakenOver> {
-        let result = self.node.parts.cluster.switch_site(site).await;
-        result.map_err(|failure| self.node.admin_failed(failure))?;
+        self.node.parts.cluster.switch_site(site).await.map_err(|failure| self.node.admin_failed(failure))?;
         Ok(TakenOver::default())
     }
 
@@ -89,10 +88,7 @@ impl PlatformAdmin {
         let relisted = mover.relist().await.map_err(|failure| match failure {
             RelistFailure::Map(failure) => map_change_failed(failure),
             RelistFailure::Unread(_) => {
-                let reason = format!(
-                    "the takeover started but did not finish ({failure}). Repeat the \
-                     command"
-                );
+                let reason = format!("the takeover started but did not finish ({failure}). Repeat the command");
                 Problem::new(Reason::Conflict, reason).into()
             }
         })?;
@@ -104,8 +100,7 @@ impl PlatformAdmin {
         };
         // Log the report, because the response may get lost and a retry would have nothing to report.
         tracing::warn!(taken = ?report, "this site is taking over by force");
-        let result = cluster.finish_takeover(&takeover).await;
-        result.map_err(|failure| self.node.admin_failed(failure))?;
+        cluster.finish_takeover(&takeover).await.map_err(|failure| self.node.admin_failed(failure))?;
         Ok(report)
     }
 

@@ -57,9 +57,7 @@ impl PlatformAdmin {
     pub(crate) async fn has_resolved(&self) -> bool {
         let term = self.node.map().fencing.term;
         for actor in self.created_actors() {
-            let Some(replica) = self.node.router().assigned_actor(SaleId(actor)) else {
-                continue;
-            };
+            let Some(replica) = self.node.router().assigned_actor(SaleId(actor)) else { continue };
             let read =
                 move |sale: &Sale, now_ms| sale.due_resolution(term, now_ms).is_none() && sale.protocol().is_idle();
             let found = replica.read_or_cached(read, |_: &ArchiveSummary| Some(true));
@@ -101,8 +99,7 @@ impl PlatformAdmin {
         let epoch = self.node.now_ms();
         let start = |id: u64| async move {
             let resolve = Service::Resolve { epoch, since_ms: 0 };
-            let outcome = self.node.run_for_actor(id, IdempotencyKey(0), resolve).await;
-            outcome.is_ok().then_some(id)
+            self.node.run_for_actor(id, IdempotencyKey(0), resolve).await.is_ok().then_some(id)
         };
         let started = futures::stream::iter(actors).map(start).buffer_unordered(CONCURRENT_COMMANDS);
         let started: Vec<Option<u64>> = started.take_until(sleep(START_TIMEOUT)).collect().await;
@@ -125,7 +122,6 @@ impl PlatformAdmin {
 
     fn created_actors(&self) -> Vec<u64> {
         let map = self.node.map();
-        let created = map.actors().filter(|it| it.state != onsale_map::SaleState::Reserved);
-        created.map(|it| it.sale_id).collect()
+        map.actors().filter(|it| it.state != onsale_map::SaleState::Reserved).map(|it| it.sale_id).collect()
     }
 }

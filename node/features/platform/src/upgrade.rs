@@ -8,7 +8,7 @@ use std::time::Duration;
 
 use futures::StreamExt as _;
 use futures::future::join_all;
-use onsale_admin::refusals::map_change_failed;
+use onsale_admin::refusals::{conflict, map_change_failed};
 use onsale_admin::routes::{Call, Routes};
 use onsale_api::call::Answer;
 use onsale_api::operation::Operation as _;
@@ -112,8 +112,7 @@ impl PlatformAdmin {
     async fn examine(&self, entry: SaleEntry, level: u32, deadline: Instant) -> AffectedEvent {
         let (event_id, name) = (entry.sale_id, entry.name.clone());
         let read = async {
-            let replica = self.node.replica(event_id).ok();
-            let replica = replica.filter(|_| Instant::now() < deadline)?;
+            let replica = self.node.replica(event_id).ok().filter(|_| Instant::now() < deadline)?;
             // An archived event's summary is not enough here. Returning `None` for it forces the event to be loaded.
             let read = replica.read_or_cached(
                 move |sale, _| effects::changes(level, level::HIGHEST, Some((sale, &entry))),
@@ -154,7 +153,7 @@ impl PlatformAdmin {
             Ok(level) => tracing::info!(level, "the upgrade is finished"),
             Err(RaiseFailure::Map(failure)) => return Err(map_change_failed(failure)),
             Err(missing @ (RaiseFailure::Missing { .. } | RaiseFailure::Migration(_))) => {
-                return Err(Problem::new(Reason::Conflict, missing.to_string()).into());
+                return Err(conflict(missing.to_string()));
             }
         }
         Ok(self.read_upgrade().await)

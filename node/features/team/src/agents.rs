@@ -84,8 +84,7 @@ impl TeamAdmin {
         call: &Call,
         InviteToAgent { query, body: request }: InviteToAgent,
     ) -> Answer<InvitedAgent> {
-        let caller = &call.caller;
-        let organiser = named_organiser(query, caller)?;
+        let organiser = named_organiser(query, &call.caller)?;
         self.node.require_owner()?;
         if organiser.is_empty() {
             return Err(Problem::bad_request(message!("agents.organiser")).into());
@@ -100,7 +99,7 @@ impl TeamAdmin {
             console_url: request.console_url,
         };
         let as_agent = true;
-        let (partner_id, invitation) = self.invite_as(caller, call.key, member, as_agent).await?;
+        let (partner_id, invitation) = self.invite_as(&call.caller, call.key, member, as_agent).await?;
         Ok(InvitedAgent { partner_id, invitation })
     }
 
@@ -131,10 +130,8 @@ impl TeamAdmin {
     ) -> Answer<()> {
         let organiser = named_organiser(query, &call.caller)?;
         if self.node.map().partners.get(&partner_id) == Some(&house_box_office::partner()) {
-            return Err(Problem::bad_request(
-                "your own counter cannot be excluded. Remove its clerks from the team instead",
-            )
-            .into());
+            let reason = "your own counter cannot be excluded. Remove its clerks from the team instead";
+            return Err(Problem::bad_request(reason).into());
         }
         if !body.is_excluded {
             self.node.require_owner()?;
@@ -176,7 +173,7 @@ impl TeamAdmin {
         Box::pin(async move {
             let change =
                 Change::ChangeSellers(ChangeSellers { organiser: organiser.into(), partner_id, action: Some(action) });
-            match author::with_organiser(organiser, Box::pin(self.node.parts.cluster.change_map(change))).await {
+            match author::with_organiser(organiser, self.node.parts.cluster.change_map(change)).await {
                 Ok(_) => Ok(()),
                 Err(MapFailure::Rejected(MapRejection::TooLarge)) => {
                     Err(Problem::bad_request(message!("agents.limit")).into())

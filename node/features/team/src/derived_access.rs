@@ -59,16 +59,13 @@ impl TeamAdmin {
         call: &Call,
         GetDerivedAccess { key_id: KeyId(key_id), query }: GetDerivedAccess,
     ) -> Answer<DerivedAccess> {
-        let caller = &call.caller;
         let map = self.node.map();
-        let (subject, mut changed) = (find_member(&map, caller, &key_id)?, Map::clone(&map));
+        let (subject, mut changed) = (find_member(&map, &call.caller, &key_id)?, Map::clone(&map));
         changed.apply(&planned(subject, query)?).map_err(internal)?;
         while end_next_level(&mut changed).is_some() {}
         let mut ended = DerivedAccess::default();
         for (id, key) in &map.keys {
-            let (after, Some(access)) = (changed.keys.get(id), &key.access) else {
-                continue;
-            };
+            let (after, Some(access)) = (changed.keys.get(id), &key.access) else { continue };
             let has_expired = (1..=self.node.now_ms()).contains(&access.until_ms);
             if *id == subject.key_id || after == Some(key) || has_expired {
                 continue;
@@ -78,7 +75,7 @@ impl TeamAdmin {
                 ended.links.push(username::without_suffix(id).into());
             } else {
                 ended.keys.push(DerivedKey {
-                    key_id: username::strip_own_suffix(id, caller.organiser.as_deref()).into(),
+                    key_id: username::strip_own_suffix(id, call.caller.organiser.as_deref()).into(),
                     holder: access.holder.clone(),
                     role: roles_of(key).name(),
                     until: after.map(|access| time_text(access.until_ms)),
@@ -143,14 +140,12 @@ fn end_next_level(map: &mut Map) -> Option<ApiKey> {
 
 fn planned(member: &ApiKey, plan: DerivedAccessQuery) -> Result<Change, Problem> {
     let Some(roles) = plan.roles else {
-        let key_id = member.key_id.clone();
-        return Ok(Change::RevokeKey(RevokeKey { key_id }));
+        return Ok(Change::RevokeKey(RevokeKey { key_id: member.key_id.clone() }));
     };
     let mut after = member.to_proto();
     let access = after.access.get_or_insert_default();
     let roles = Vec::from_iter(roles.split(',').map(String::from));
     team::roles(&roles, &access.organiser)?.write(access);
-    let until_ms = plan.until.map(|it| requests::parse_unix_ms("until", &it));
-    access.until_ms = until_ms.transpose()?.unwrap_or(0);
+    access.until_ms = plan.until.map(|it| requests::parse_unix_ms("until", &it)).transpose()?.unwrap_or(0);
     Ok(Change::ReplaceKey(ReplaceKey { before: Some(member.to_proto().into()), after: Some(after.into()) }))
 }

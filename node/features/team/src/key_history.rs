@@ -68,8 +68,7 @@ impl KeyHistory {
 
     /// The first key and the users of an identity provider have no record of their creation.
     fn find_or_add(&mut self, key_id: &str) -> usize {
-        let latest = self.latest.get(key_id).copied();
-        latest.unwrap_or_else(|| self.add(key_id, None))
+        self.latest.get(key_id).copied().unwrap_or_else(|| self.add(key_id, None))
     }
 
     fn add(&mut self, key_id: &str, created: Option<(usize, u64)>) -> usize {

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use futures::future::BoxFuture;
 use onsale_admin::caller::auth_problem;
+use onsale_api::call::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::pass::PassKeys as _;
 use onsale_auth::password::Throttled;
@@ -17,8 +18,15 @@ use crate::{TeamAdmin, usernames};
 pub(crate) type Token = (String, u64);
 
 pub(crate) fn no_signing_key() -> Problem {
-    let reason = "the signing key is not available yet. Try again shortly";
-    Problem::new(Reason::NotReady, reason)
+    Problem::new(Reason::NotReady, "the signing key is not available yet. Try again shortly")
+}
+
+/// Returns the error for a request that cannot be redirected.
+pub(crate) fn without_redirect(refusal: Refusal) -> Problem {
+    match refusal {
+        Refusal::Problem(problem) => problem,
+        Refusal::Elsewhere { .. } => Problem::unknown_outcome(),
+    }
 }
 
 /// Returns the error for a password that was not checked or hashed because of a rate limit.
@@ -91,8 +99,7 @@ impl TeamAdmin {
         Box::pin(async move {
             let text =
                 if secret.starts_with("onsale_") { secret.to_owned() } else { format!("onsale_{key_id}_{secret}") };
-            let identity = self.node.authenticator().identify(Some(&format!("Bearer {text}")));
-            let identity = identity.map_err(auth_problem)?;
+            let identity = self.node.authenticator().identify(Some(&format!("Bearer {text}"))).map_err(auth_problem)?;
             if *identity.key_id != *key_id {
                 return Err(auth_problem(Refused::Invalid));
             }

@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 use futures::future::BoxFuture;
 use onsale_admin::accounts::{member, roles_of};
-use onsale_admin::refusals::internal;
+use onsale_admin::refusals::{conflict, internal};
 use onsale_admin::routes::{Call, Routes};
 use onsale_admin::staff_email::StaffEmail;
 use onsale_api::call::{Answer, Caller, Refusal};
@@ -53,10 +53,7 @@ pub(crate) fn is_agent(key: &ApiKey) -> bool {
 
 /// Finds a member within the caller's scope.
 pub(crate) fn find_member<'a>(map: &'a Map, caller: &Caller, key_id: &str) -> Result<&'a ApiKey, Problem> {
-    let key = match &caller.organiser {
-        Some(own) => usernames::find(map, key_id, own),
-        None => map.keys.get(key_id),
-    };
+    let key = usernames::find_for(map, key_id, caller);
     key.filter(|key| member(key).is_some()).ok_or_else(|| Problem::new(Reason::UnknownKey, message!("team.unknown")))
 }
 
@@ -141,8 +138,7 @@ impl TeamAdmin {
                 .map_err(|problem| problem.with_explanation(message!("team.exists", name)))?;
             let members = map.keys.values().filter(|key| member(key).is_some());
             if members.filter(|key| organiser_of(key) == organiser).count() >= MEMBERS_MAX {
-                let reason = "a team has at most 1,000 members. Remove some first";
-                return Err(Problem::bad_request(reason).into());
+                return Err(Problem::bad_request("a team has at most 1,000 members. Remove some first").into());
             }
             let partner_id = if as_agent { Box::pin(self.agent_named(&organiser, &access.holder)).await? } else { 0 };
             let put = PutKey { partner_id, key_id: key_id.clone(), access: Some(access), ..PutKey::default() };
@@ -181,8 +177,7 @@ impl TeamAdmin {
         let roles = self.grant(caller, &request, access)?;
         // Members cannot demote themselves, or change when their own access ends.
         if before.key_id == caller.key_id && (!roles.may_manage(caller.role) || access.until_ms != until_ms) {
-            let reason = message!("team.self");
-            return Err(Problem::new(Reason::Forbidden, reason).into());
+            return Err(Problem::new(Reason::Forbidden, message!("team.self")).into());
         }
         if !roles.has(Role::BoxOffice) {
             access.all_orders = None;
@@ -214,8 +209,7 @@ impl TeamAdmin {
         let caller = &call.caller;
         let before = self.editable_member(caller, &key_id)?;
         if self.member_view(&before, None).status == "expired" {
-            let reason = "this member's access has ended. Extend it first";
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request("this member's access has ended. Extend it first").into());
         }
         self.node.require_confirmation()?;
         let mut after = ApiKey { salt: salt()?.into(), ..before.clone() };
@@ -229,8 +223,7 @@ impl TeamAdmin {
         }
         self.ensure_signing_key().await?;
         self.replace_key(&before, &after).await?;
-        let link = self.send_link(&after, Some(caller), request.console_url.trim(), &request.language);
-        Ok(link.await?)
+        Ok(self.send_link(&after, Some(caller), request.console_url.trim(), &request.language).await?)
     }
 
     /// Checks that the caller may give these settings, and writes them to `access`.
@@ -240,7 +233,7 @@ impl TeamAdmin {
             let reason = "only an operator can give the roles operator, auditor and sre";
             return Err(Problem::new(Reason::Forbidden, reason));
         }
-        requests::validate_text("name", &settings.name, false)?;
+        requests::validate_text("name", &settings.name)?;
         if settings.name.len() > NAME_BYTES_MAX {
             return Err(Problem::bad_request("name: must have at most 255 bytes"));
         }
@@ -294,8 +287,7 @@ impl TeamAdmin {
             let result = self.node.change_for_organiser(organiser_of(before), Change::ReplaceKey(replace));
             match result.await {
                 Err(Refusal::Problem(problem)) if problem.is(Reason::AlreadyExists) => {
-                    let reason = "the account was changed at the same time. Try again";
-                    Err(Problem::new(Reason::Conflict, reason).into())
+                    Err(conflict("the account was changed at the same time. Try again"))
                 }
                 outcome => outcome,
             }
@@ -317,8 +309,7 @@ impl TeamAdmin {
         } else {
             ("invite", "invitation", access.invited_until_ms)
         };
-        let signing = self.node.authenticator().signing_keys().pop();
-        let signing = signing.ok_or_else(no_signing_key)?;
+        let signing = self.node.authenticator().signing_keys().pop().ok_or_else(no_signing_key)?;
         let token = password_link::sign(&signing, key, expires_ms);
         let link = format!("{}/#{fragment}={token}", self.node.console_url(&access.console_url));
         let is_throttled = |caller: &Caller| self.node.link_emails.check(caller.tenant().into(), 1).is_err();
@@ -329,8 +320,7 @@ impl TeamAdmin {
             Some(_) if caller.is_some_and(is_throttled) => Some(Err("a team can send 200 links an hour".into())),
             Some(mut email) => {
                 (email.language, email.link) = (language.into(), link.clone());
-                let result = self.node.send_staff_email(email).await;
-                Some(result.map_err(|problem| problem.detail))
+                Some(self.node.send_staff_email(email).await.map_err(|problem| problem.detail))
             }
         };
         Ok(MemberLink {

@@ -65,8 +65,7 @@ impl TeamAdmin {
         let _guard = self.partner_id_lock.lock().await;
         // This may be a retry whose first attempt a new leader has not applied yet, so catch up first.
         let root = cluster.group(ROOT_GROUP).ok_or_else(|| self.node.redirect_to_leader(ROOT_GROUP))?;
-        let proof = root.read_barrier().await;
-        proof.map_err(|failure| self.node.read_failed(ReadFailure::Unproved(failure)))?;
+        root.read_barrier().await.map_err(|failure| self.node.read_failed(ReadFailure::Unproved(failure)))?;
         let audit_log = cluster.audit_log();
         let earlier = blocking(move || partner_added_with(&audit_log, key)).await?;
         let map = cluster.map();
@@ -92,8 +91,7 @@ impl TeamAdmin {
             None => last.checked_add(1).ok_or_else(|| {
                 Problem::new(
                     Reason::Conflict,
-                    "cannot assign the next partner ID: the highest ID is in use. Specify an \
-                     unused ID",
+                    "cannot assign the next partner ID: the highest ID is in use. Specify an unused ID",
                 )
                 .permanent()
             })?,
@@ -116,12 +114,10 @@ impl TeamAdmin {
 
     /// Lists the keys that the caller may see.
     async fn list_keys(&self, call: &Call, _: ListKeys) -> Answer<KeyList> {
-        let caller = &call.caller;
         let map = self.node.map();
         let history = self.key_history().await?;
-        let keys = map.keys.values();
-        let keys = keys.filter(|key| caller.can_access(organiser_of(key)));
-        Ok(KeyList { keys: keys.map(|key| key_view(key, caller, &history)).collect() })
+        let keys = map.keys.values().filter(|key| call.caller.can_access(organiser_of(key)));
+        Ok(KeyList { keys: keys.map(|key| key_view(key, &call.caller, &history)).collect() })
     }
 
     async fn key_history(&self) -> Result<KeyHistory, Problem> {
@@ -190,8 +186,7 @@ impl TeamAdmin {
                 let generated = new_key.text.rsplit('_').next().unwrap_or_default();
                 let password = person.password.unwrap_or_else(|| generated.to_owned());
                 let salt = std::array::from_fn(|index| new_key.salt[index]);
-                let hash = self.passwords.hash(password.clone(), salt).await;
-                let hash = hash.map_err(throttled)?.map_err(internal)?;
+                let hash = self.passwords.hash(password.clone(), salt).await.map_err(throttled)?.map_err(internal)?;
                 let access = log::Access { password_hash: hash, ..access };
                 let put =
                     PutKey { key_id, partner_id: partner_id.unwrap_or(0), access: Some(access), ..PutKey::default() };
@@ -231,8 +226,7 @@ impl TeamAdmin {
             map = author::with_organiser(&organiser, put).await.map_err(map_change_failed)?;
         }
         let history = self.key_history().await?;
-        let stored = map.keys.get(&key_id);
-        let view = stored.map(|key| key_view(key, caller, &history));
+        let view = map.keys.get(&key_id).map(|key| key_view(key, caller, &history));
         let created = NewKey {
             view: view.ok_or_else(|| Problem::new(Reason::UnknownKey, "the new key has already been revoked"))?,
             key: secret,
@@ -259,15 +253,11 @@ impl TeamAdmin {
         let with_created = query.with_created;
         if key::parse(key_id.trim()).is_some() && !self.node.has_key(&key_id) {
             // A secret must not reach the log.
-            let reason = "this is a complete API key. Specify only its ID, the eight characters after \
-                 `onsale_`";
+            let reason = "this is a complete API key. Specify only its ID, the eight characters after `onsale_`";
             return Err(Problem::new(Reason::UnknownKey, reason).into());
         }
         let map = self.node.map();
-        let key = match &caller.organiser {
-            Some(own) => usernames::find(&map, &key_id, own),
-            None => map.keys.get(&key_id),
-        };
+        let key = usernames::find_for(&map, &key_id, caller);
         if let Some(key) = key.filter(|key| with_created.is_none() && self.may_remove(caller, key)) {
             self.refuse_if_created_keys_remain(caller, key).await?;
         }
@@ -350,8 +340,7 @@ impl TeamAdmin {
         let key_id = key.map_or(name, |key| &key.key_id).to_owned();
         let change = Change::RevokeKey(RevokeKey { key_id });
         let revoke = self.node.parts.cluster.change_map(change);
-        let result = author::with_organiser(key.map_or("", organiser_of), revoke).await;
-        result.map_err(map_change_failed)?;
+        author::with_organiser(key.map_or("", organiser_of), revoke).await.map_err(map_change_failed)?;
         Box::pin(self.end_indirect_access()).await
     }
 

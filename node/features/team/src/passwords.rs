@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_admin::accounts::{member, roles_of};
 use onsale_admin::refusals::internal;
-use onsale_api::call::Refusal;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::team::{ForgotPassword, SetPassword, TeamMember};
 use onsale_auth::pass::PassKeys as _;
@@ -18,7 +18,7 @@ use onsale_log::v1::Byline;
 use onsale_map::ApiKey;
 use onsale_units::message;
 
-use crate::login::{Token, throttled};
+use crate::login::{Token, throttled, without_redirect};
 use crate::members::salt;
 use crate::{TeamAdmin, usernames};
 
@@ -58,18 +58,15 @@ impl TeamAdmin {
                     }
                     result => result?,
                 },
-                _ => {
-                    let reason = "body: must contain either `token`, or `name` with `password`";
-                    return Err(Problem::bad_request(reason));
-                }
+                _ => return Err(Problem::bad_request("body: must contain either `token`, or `name` with `password`")),
             };
             if member(&key).is_none() {
                 let reason = "a partner's password cannot be changed. Ask an operator for a new one";
                 return Err(Problem::new(Reason::Forbidden, reason));
             }
             let key = self.check_second_factor(key, code).await?;
-            let hash = self.passwords.hash(request.new_password, salt()?).await;
-            let hash = hash.map_err(throttled)?.map_err(internal)?;
+            let hash =
+                self.passwords.hash(request.new_password, salt()?).await.map_err(throttled)?.map_err(internal)?;
             let user = self.activate(&key, hash, "/v1/password").await?;
             if member(&key).is_some_and(|access| access.invited_until_ms == 0) {
                 self.email_member(&user, "password_changed").await;
@@ -80,9 +77,7 @@ impl TeamAdmin {
 
     /// Notifies a member of a change to their credentials. The change stands even if the email fails.
     pub(crate) async fn email_member(&self, key: &ApiKey, occasion: &'static str) {
-        let Some(email) = self.email_to(key, occasion) else {
-            return;
-        };
+        let Some(email) = self.email_to(key, occasion) else { return };
         // After the timeout, the delivery continues on its own thread.
         let sent = tokio::time::timeout(EMAIL_WAIT, self.node.send_staff_email(email)).await;
         if let Ok(Err(problem)) = sent {
@@ -127,11 +122,7 @@ impl TeamAdmin {
                 call: salt()?.to_vec().into(),
                 ..Byline::default()
             });
-            let result = author::scope(Some(actor), self.replace_key(before, after)).await;
-            result.map_err(|refusal| match refusal {
-                Refusal::Problem(problem) => problem,
-                Refusal::Elsewhere { .. } => Problem::unknown_outcome(),
-            })
+            author::scope(Some(actor), self.replace_key(before, after)).await.map_err(without_redirect)
         })
     }
 
@@ -150,7 +141,7 @@ impl TeamAdmin {
                 && self.node.authenticator().identify_certified(&key_id).is_ok()
                 && self.reset_emails.check(key_id, 1).is_ok()
             {
-                tokio::spawn(Arc::clone(&self).email_link(key, request.language.clone()));
+                tokio::spawn(Arc::clone(&self).email_link(key, request.language.clone()).boxed());
             }
         }
         Ok(())

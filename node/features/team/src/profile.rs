@@ -27,10 +27,9 @@ impl TeamAdmin {
     }
 
     async fn set_profile(&self, call: &Call, SetProfile { query, body }: SetProfile) -> Answer<Profile> {
-        let caller = &call.caller;
-        let put = body.into_stored(organiser(query.organiser, caller)?.unwrap_or_default())?;
+        let put = body.into_stored(organiser(query.organiser, &call.caller)?.unwrap_or_default())?;
         if !put.logo_id.is_empty() {
-            let logo = self.find_upload(&put.logo_id, caller).ok();
+            let logo = self.find_upload(&put.logo_id, &call.caller).ok();
             let logo = logo.filter(|logo| logo.organiser == put.organiser).ok_or_else(|| {
                 let reason = "logo_id: this organiser has no such upload. Upload the picture for it first";
                 Problem::new(Reason::UnknownUpload, reason)

@@ -14,7 +14,7 @@ use onsale_admin::caller::organiser;
 use onsale_admin::confirmation::require_recent;
 use onsale_admin::refusals::internal;
 use onsale_admin::routes::{Call, Routes};
-use onsale_api::call::{Answer, Caller, Refusal};
+use onsale_api::call::{Answer, Caller};
 use onsale_api::operations::team::partners::KeyId;
 use onsale_api::operations::team::second_factor::{ChangeSecondFactorPolicy, GetSecondFactorPolicy, ResetSecondFactor};
 use onsale_api::problem::{Problem, Reason};
@@ -35,7 +35,7 @@ use onsale_units::message;
 use onsale_units::url::percent_encode;
 
 use crate::TeamAdmin;
-use crate::login::{Token, no_signing_key};
+use crate::login::{Token, no_signing_key, without_redirect};
 use crate::usernames::organiser_of;
 
 const RECOVERY_CODES: usize = 10;
@@ -77,9 +77,7 @@ impl TeamAdmin {
     /// Right or wrong, the attempt is stored before its result is returned, and only if no other came first. All nodes
     /// together therefore accept a code once, and share one limit.
     pub(crate) async fn check_second_factor(&self, user: ApiKey, code: Option<&str>) -> Result<ApiKey, Problem> {
-        let Some(mut factor) = user.second_factor().cloned() else {
-            return Ok(user);
-        };
+        let Some(mut factor) = user.second_factor().cloned() else { return Ok(user) };
         let code = code.filter(|code| !code.trim().is_empty());
         let (code, now_ms) = (code.ok_or_else(code_required)?, self.node.now_ms());
         let is_recovery = codes::use_recovery_code(&mut factor, code, now_ms);
@@ -98,11 +96,7 @@ impl TeamAdmin {
         let (mut after, failures) = (user.clone(), factor.failures);
         after.access.get_or_insert_default().second_factor = Some(factor.into());
         // Sign-ins would fill the audit log, so the change has no author.
-        match author::scope(None, self.replace_key(&user, &after)).await {
-            Ok(()) => {}
-            Err(Refusal::Problem(problem)) => return Err(problem),
-            Err(Refusal::Elsewhere { .. }) => return Err(Problem::unknown_outcome()),
-        }
+        author::scope(None, self.replace_key(&user, &after)).await.map_err(without_redirect)?;
         if is_recovery {
             self.email_member(&after, "recovery_code_used").await;
         } else if failures == codes::FAILURES_MAX {
@@ -266,9 +260,8 @@ impl TeamAdmin {
         call: &Call,
         ResetSecondFactor { key_id: KeyId(key_id) }: ResetSecondFactor,
     ) -> Answer<()> {
-        let caller = &call.caller;
-        let before = self.editable_member(caller, &key_id.trim().to_lowercase())?;
-        if !caller.role.has(Role::Operator) {
+        let before = self.editable_member(&call.caller, &key_id.trim().to_lowercase())?;
+        if !call.caller.role.has(Role::Operator) {
             let reason = "only an operator can reset a second factor. Ask one, or use a recovery code";
             return Err(Problem::new(Reason::Forbidden, reason).into());
         }
@@ -298,10 +291,9 @@ impl TeamAdmin {
         call: &Call,
         ChangeSecondFactorPolicy { query, body }: ChangeSecondFactorPolicy,
     ) -> Answer<()> {
-        let caller = &call.caller;
-        let team = organiser(query.organiser, caller)?.unwrap_or_default();
+        let team = organiser(query.organiser, &call.caller)?.unwrap_or_default();
         self.node
-            .must_not_outlive(caller, 0)
+            .must_not_outlive(&call.caller, 0)
             .map_err(|problem| problem.with_explanation(message!("team.factor.temporary")))?;
         self.node.require_confirmation()?;
         if body.required {

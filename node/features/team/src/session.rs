@@ -1,7 +1,7 @@
 //! Starts and ends console sessions. A session is an access token in a cookie, issued for an API key, a password, or the
 //! sign-in link that a new cluster prints.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use futures::future::BoxFuture;
@@ -14,10 +14,11 @@ use onsale_engine::routing::Router as _;
 use onsale_log::v1::RevokeTokens;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{KeptDefault, TokenScope, level};
+use onsale_units::{lock, message};
 use subtle::ConstantTimeEq as _;
 
 use crate::TeamAdmin;
-use crate::login::{Token, no_signing_key};
+use crate::login::{Token, no_signing_key, without_redirect};
 
 const LINK_TTL_MS: u64 = 30 * 60_000;
 
@@ -34,7 +35,7 @@ struct Link {
 
 impl FirstLink {
     fn lock(&self) -> std::sync::MutexGuard<'_, Option<Link>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 
     pub(crate) fn revoke(&self) {
@@ -62,7 +63,7 @@ impl TeamAdmin {
         Box::pin(async move {
             // Do this first, so that a failure does not use up the link.
             self.ensure_signing_key().await?;
-            let reason = onsale_units::message!("first.link");
+            let reason = message!("first.link");
             let key_id = self.first_link.take(secret, self.node.now_ms());
             let key_id = key_id.ok_or_else(|| Problem::new(Reason::Unauthenticated, reason))?;
             self.issue_token(&key_id, lifetime).await
@@ -77,8 +78,7 @@ impl TeamAdmin {
             let configured = &self.node.parts.settings.operator_key;
             if bearer == configured {
                 let (keys, secret) = (self.node.authenticator().signing_keys(), configured.as_bytes());
-                let signed = access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms, None);
-                signed.ok_or_else(no_signing_key)
+                access_token::sign(&keys, &caller.key_id, secret, lifetime, now_ms, None).ok_or_else(no_signing_key)
             } else if key::parse(bearer).is_some() {
                 self.issue_token(&caller.key_id, lifetime).await
             } else {
@@ -90,19 +90,14 @@ impl TeamAdmin {
     /// Ends a session on every node. One that has already ended is left alone.
     pub fn end_session<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Result<(), Problem>> {
         Box::pin(async move {
-            let now_ms = self.node.parts.components.wall.confirmed_ms();
-            let Ok(session) = self.node.authenticator().read_token(token, self.node.now_ms()) else {
-                return Ok(());
-            };
+            let now_ms = self.node.confirmed_ms();
+            let Ok(session) = self.node.authenticator().read_token(token, self.node.now_ms()) else { return Ok(()) };
             if self.node.map().log_level() < level::REVOKED_TOKENS {
                 return Ok(());
             }
             let revocations = vec![TokenScope::STAFF.revocation(session.id(), session.ends_ms, 0)];
-            match self.node.change_map(Change::RevokeTokens(RevokeTokens { now_ms, revocations })).await {
-                Ok(()) => Ok(()),
-                Err(Refusal::Problem(problem)) => Err(problem),
-                Err(Refusal::Elsewhere { .. }) => Err(Problem::unknown_outcome()),
-            }
+            let revoke = Change::RevokeTokens(RevokeTokens { now_ms, revocations });
+            self.node.change_map(revoke).await.map_err(without_redirect)
         })
     }
 

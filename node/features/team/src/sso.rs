@@ -45,8 +45,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, TeamAdmin>) {
 }
 
 fn no_master_key(error: anyhow::Error) -> Problem {
-    let reason = format!("cannot use the client secret: {error}");
-    Problem::new(Reason::Conflict, reason)
+    Problem::new(Reason::Conflict, format!("cannot use the client secret: {error}"))
 }
 
 /// Returns an error with its context, and with the ID of its cause.
@@ -113,7 +112,7 @@ impl TeamAdmin {
             for (field, text) in
                 [("name", &request.name), ("issuer", &request.issuer), ("client_id", &request.client_id)]
             {
-                requests::validate_text(field, text, true)?;
+                requests::require_text(field, text)?;
             }
             // Only a provider that the cluster's operator sets up may be on the node's private network.
             put.is_trusted = caller.organiser.is_none() && caller.role.may(Right::ManageNodes);
@@ -121,8 +120,7 @@ impl TeamAdmin {
             put.issuer = if issuer.contains("://") { issuer.into() } else { format!("https://{issuer}") };
             (put.name, put.client_id) = (request.name.trim().into(), request.client_id.trim().into());
             let (client, id) = (self.stored_client(&put), format!("{STORED}{owner}"));
-            let document = self.call_provider(&id, Reason::BadRequest, move || client.discover());
-            put.issuer = document.await?.issuer;
+            put.issuer = self.call_provider(&id, Reason::BadRequest, move || client.discover()).await?.issuer;
             let same_issuer = self.stored_provider(&owner).filter(|old| old.issuer == put.issuer);
             let trusted_before = same_issuer.is_some_and(|old| !old.requires_verified_email);
             let is_available = Feature::VerifiedSignOn.is_active_at(self.node.map().log_level());
@@ -141,8 +139,7 @@ impl TeamAdmin {
                 None => unchanged_provider.unwrap_or_default().sealed_secret,
                 Some("") => Default::default(),
                 Some(secret) if secret.len() > SECRET_BYTES_MAX => {
-                    let reason = "client_secret: must have at most 1,024 bytes";
-                    return Err(Problem::bad_request(reason).into());
+                    return Err(Problem::bad_request("client_secret: must have at most 1,024 bytes").into());
                 }
                 Some(secret) => {
                     let master = self.node.shop_master().await.map_err(no_master_key)?;
@@ -162,8 +159,7 @@ impl TeamAdmin {
         let map = self.node.map();
         let is_shown = |owner: &str| owner.is_empty() || requested == Some(owner);
         let is_single_tenant = !map.identity_providers.is_empty() && organisers(&map).len() <= 1;
-        let stored = map.identity_providers.values();
-        let stored = stored.filter(|it| is_single_tenant || is_shown(&it.organiser));
+        let stored = map.identity_providers.values().filter(|it| is_single_tenant || is_shown(&it.organiser));
         let stored =
             stored.map(|it| SignOnOption { provider: format!("{STORED}{}", it.organiser), name: it.name.clone() });
         let configured = self
@@ -284,10 +280,7 @@ impl TeamAdmin {
         reason: Reason,
         call: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
     ) -> Result<T, Problem> {
-        let busy = || {
-            let reason = "too many people are signing in at once. Try again shortly";
-            Problem::new(Reason::Busy, reason)
-        };
+        let busy = || Problem::new(Reason::Busy, "too many people are signing in at once. Try again shortly");
         // Limit both the rate and the number of concurrent calls.
         self.provider_calls.check(provider.into(), 1).map_err(|_| busy())?;
         let permit = self.sign_ons.take(provider, provider).map_err(|_| busy())?;

@@ -20,6 +20,7 @@ use onsale_log::v1::{PutUpload, RemoveUpload};
 use onsale_map::{Map, MapRejection, SaleEntry};
 use onsale_tickets::picture::Picture;
 use onsale_tickets::picture_metadata::without_metadata;
+use onsale_units::message;
 
 use crate::TeamAdmin;
 
@@ -36,7 +37,7 @@ pub(crate) fn routes(routes: &mut Routes<'_, TeamAdmin>) {
 impl TeamAdmin {
     async fn add_upload(&self, call: &Call, AddUpload { query, file }: AddUpload) -> Answer<UploadedPicture> {
         let owner = organiser(query.organiser, &call.caller)?.unwrap_or_default();
-        requests::validate_text("name", &query.name, false)?;
+        requests::validate_text("name", &query.name)?;
         let (organiser, name) = (owner.clone(), query.name);
         let put = self.node.parse_for(&owner, move || upload_record(organiser, name, file)).await??;
         let uploaded = UploadedPicture::from(self.node.map().upload_entry(&put.id).unwrap_or(&put));
@@ -44,8 +45,7 @@ impl TeamAdmin {
             Ok(()) => Ok(uploaded),
             Err(UploadFailure::Map(failure)) => Err(map_change_failed(failure)),
             Err(UploadFailure::NoQuorum(reason)) => {
-                let detail = onsale_units::message!("upload.quorum", reason);
-                Err(Problem::new(Reason::NotReady, detail).into())
+                Err(Problem::new(Reason::NotReady, message!("upload.quorum", reason)).into())
             }
         }
     }
@@ -53,8 +53,7 @@ impl TeamAdmin {
     async fn list_uploads(&self, call: &Call, ListUploads { query }: ListUploads) -> Answer<UploadList> {
         let (owner, map) = (organiser(query.organiser, &call.caller)?, self.node.map());
         let owner = owner.as_deref();
-        let all = map.uploads.entries();
-        let listed = all.filter(|upload| owner.is_none_or(|own| own == upload.organiser));
+        let listed = map.uploads.entries().filter(|upload| owner.is_none_or(|own| own == upload.organiser));
         let mut uploads: Vec<_> = listed.map(UploadedPicture::from).collect();
         uploads.sort_by(|a, b| (&a.organiser, &a.name).cmp(&(&b.organiser, &b.name)));
         Ok(UploadList {
@@ -138,10 +137,9 @@ impl TeamAdmin {
     }
 
     async fn remove_upload(&self, call: &Call, DeleteUpload { upload_id }: DeleteUpload) -> Answer<()> {
-        let caller = &call.caller;
-        let PutUpload { id, organiser, .. } = self.find_upload(&upload_id, caller)?;
+        let PutUpload { id, organiser, .. } = self.find_upload(&upload_id, &call.caller)?;
         let shown_by =
-            events_showing(&self.node.map(), &id).find(|it| caller.can_access(&it.organiser)).map(|it| it.sale_id);
+            events_showing(&self.node.map(), &id).find(|it| call.caller.can_access(&it.organiser)).map(|it| it.sale_id);
         let result = self.node.change_for_organiser(&organiser, Change::RemoveUpload(RemoveUpload { id })).await;
         match (result, shown_by) {
             (Err(Refusal::Problem(problem)), Some(event_id)) if problem.is(Reason::Conflict) => {
@@ -161,7 +159,7 @@ pub fn events_showing<'a>(map: &'a Map, id: &'a str) -> impl Iterator<Item = &'a
 }
 
 fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, Problem> {
-    let missing = || Problem::new(Reason::NotReady, onsale_units::message!("upload.missing"));
+    let missing = || Problem::new(Reason::NotReady, message!("upload.missing"));
     let content = content.ok_or_else(missing)?;
     Ok(PutUpload { content, file_bytes: 0, ..upload })
 }
@@ -170,8 +168,7 @@ fn with_content(upload: PutUpload, content: Option<Bytes>) -> Result<PutUpload, 
 /// copy.
 fn upload_record(organiser: String, name: String, content: Bytes) -> Result<PutUpload, Problem> {
     if content.is_empty() || content.starts_with(b"--") {
-        let reason = "the request body must be the picture itself, not empty or a multipart form";
-        return Err(Problem::bad_request(reason));
+        return Err(Problem::bad_request("the request body must be the picture itself, not empty or a multipart form"));
     }
     let picture = Picture::identify(&content).map_err(Problem::bad_request)?;
     let content = Bytes::from(without_metadata(&content).map_err(Problem::bad_request)?);

@@ -1,5 +1,6 @@
 //! Finds users by name. Several organisers may have a user of the same name; see `onsale_auth::username`.
 
+use onsale_api::call::Caller;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::username::{SEPARATOR, with_suffix};
 use onsale_map::{ApiKey, Map};
@@ -23,12 +24,19 @@ pub fn find<'a>(map: &'a Map, name: &str, organiser: &str) -> Option<&'a ApiKey>
     all_named(map, name).find(|key| organiser_of(key) == organiser)
 }
 
+/// Like `find` for a caller that is limited to an organiser. Any other caller names a key by its ID.
+pub fn find_for<'a>(map: &'a Map, name: &str, caller: &Caller) -> Option<&'a ApiKey> {
+    match &caller.organiser {
+        Some(own) => find(map, name, own),
+        None => map.keys.get(name),
+    }
+}
+
 /// Chooses the key ID of a new user.
 pub(crate) fn new_id(map: &Map, name: &str, organiser: &str) -> Result<String, Problem> {
     if find(map, name, organiser).is_some() {
         let reason = format!(
-            "the user {name:?} already exists. Choose another name, or remove the user with \
-             `onsale ctl keys revoke`"
+            "the user {name:?} already exists. Choose another name, or remove the user with `onsale ctl keys revoke`"
         );
         return Err(Problem::new(Reason::AlreadyExists, reason));
     }

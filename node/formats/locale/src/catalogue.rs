@@ -53,8 +53,7 @@ impl Catalogue {
     /// Returns every text as Fluent: in a language as far as that is built in, and otherwise in English.
     pub fn template(&self, tag: &str) -> String {
         let resources = |tag: &str| {
-            let files = self.files(tag).into_iter();
-            Vec::from_iter(files.filter_map(|(_, source)| parser::parse(source).ok()))
+            Vec::from_iter(self.files(tag).into_iter().filter_map(|(_, source)| parser::parse(source).ok()))
         };
         let mut translated = HashMap::new();
         for resource in tag::fallbacks(tag).into_iter().flat_map(resources) {

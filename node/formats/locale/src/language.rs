@@ -145,8 +145,7 @@ impl Language {
 
     /// Returns the catalogue's keys in alphabetical order.
     pub fn keys(&self) -> Vec<&str> {
-        let english = self.0.catalogue.texts(ENGLISH).into_iter();
-        let keys = english.flat_map(|texts| texts.messages.keys());
+        let keys = self.0.catalogue.texts(ENGLISH).into_iter().flat_map(|texts| texts.messages.keys());
         Vec::from_iter(BTreeSet::from_iter(keys.map(String::as_str)))
     }
 

@@ -128,11 +128,9 @@ pub fn rest_of_range(map: &SeatMap, seats: SeatRange) -> Vec<u32> {
     let indices = section.into_iter().flat_map(rows).find_map(|(offset, row)| {
         let from = span.start.checked_sub(offset)? as usize;
         let part = row.seats.get(from..from + span.len())?;
-        let between = numbered_between(row, part).into_iter();
-        Some(between.map(move |at| offset + at))
+        Some(numbered_between(row, part).into_iter().map(move |at| offset + at))
     });
-    let indices = indices.into_iter().flatten();
-    indices.filter(|seat| !span.contains(seat)).collect()
+    indices.into_iter().flatten().filter(|seat| !span.contains(seat)).collect()
 }
 
 /// Splits seats into runs whose numbers only rise or only fall.
@@ -190,8 +188,7 @@ pub fn resolve_parts(map: &SeatMap, name: &str) -> Result<Vec<SeatRange>, NameEr
 
 /// Returns every match of a name. This is for searches, where ambiguity is not an error.
 pub fn resolve_all(map: &SeatMap, name: &str) -> Vec<SeatRange> {
-    let matches = find_closest(map, &fold(name)).into_iter();
-    matches.map(|it| it.seats).collect()
+    find_closest(map, &fold(name)).into_iter().map(|it| it.seats).collect()
 }
 
 /// Returns the matches of the first spelling that has any: as typed, with the only section's name in front, or with the

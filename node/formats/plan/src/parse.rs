@@ -32,8 +32,7 @@ pub(super) fn parse(bytes: &[u8], seats_max: u32) -> Result<(Plan, Warnings), Pl
     };
     // The plan may be wrapped in another JSON document. If so, report errors at their position in that file.
     if let Some(plan) = envelope::extract(bytes)? {
-        let result = parse_json(plan.text.as_bytes(), seats_max);
-        return result.map_err(|error| plan.relocate(error));
+        return parse_json(plan.text.as_bytes(), seats_max).map_err(|error| plan.relocate(error));
     }
     Err(with_likely_cause(error, bytes))
 }

@@ -286,8 +286,7 @@ pub fn section_names(map: &SeatMap) -> Vec<String> {
 
 /// Returns a section's seats in index order, each with its row's label.
 pub fn seats(section: &Section) -> impl Iterator<Item = (&str, &Seat)> {
-    let rows = section.rows.iter();
-    rows.flat_map(|row| row.seats.iter().map(|seat| (row.label.as_str(), seat)))
+    section.rows.iter().flat_map(|row| row.seats.iter().map(|seat| (row.label.as_str(), seat)))
 }
 
 fn seats_mut(section: &mut Section) -> impl Iterator<Item = &mut Seat> {

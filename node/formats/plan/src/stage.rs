@@ -270,8 +270,7 @@ pub(super) fn shorten(label: &str) -> String {
 }
 
 pub(super) fn areas(plan: &Plan) -> impl Iterator<Item = (&Zone, &Area)> {
-    let zones = plan.zones.iter();
-    zones.flat_map(|zone| zone.areas.iter().map(move |area| (zone, area)))
+    plan.zones.iter().flat_map(|zone| zone.areas.iter().map(move |area| (zone, area)))
 }
 
 pub(super) fn text_of(area: &Area) -> &str {

@@ -28,8 +28,7 @@ impl PriceList {
     pub fn change(&self, text: &str, changes: &[Change<'_>]) -> Result<String, ChangeError> {
         let table = DeTable::parse(text).map_err(|error| ChangeError(error.to_string()))?;
         let is_prices = |name: &str| name.eq_ignore_ascii_case("prices");
-        let mut fields = table.get_ref().iter();
-        let prices = fields.find(|(key, _)| is_prices(key.get_ref()));
+        let prices = table.get_ref().iter().find(|(key, _)| is_prices(key.get_ref()));
         let prices = prices.and_then(|(_, prices)| prices.get_ref().as_table());
         let prices = prices.ok_or_else(|| ChangeError("the price list has no [prices] table".into()))?;
         let rows = prices.iter().map(|(name, row)| (name.get_ref().trim(), row));

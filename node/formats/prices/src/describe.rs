@@ -15,8 +15,7 @@ pub fn show_percent(ppm: u32) -> String {
 impl PriceList {
     /// Returns one line for each fee.
     pub fn describe_fees(&self) -> Vec<String> {
-        let fees = self.list.fees.iter();
-        fees.map(|fee| self.describe_fee(fee)).collect()
+        self.list.fees.iter().map(|fee| self.describe_fee(fee)).collect()
     }
 
     /// Returns one line for each rule. Promo codes are counted, not shown.
@@ -86,8 +85,7 @@ impl PriceList {
 
     /// Returns a clause for each condition that an order must meet. `None` stands for one that is not set.
     fn conditions(&self, rule: &Rule) -> Vec<Option<String>> {
-        let indexes = rule.sections.iter();
-        let sections = indexes.filter_map(|at| self.sections.get(usize::from(*at)));
+        let sections = rule.sections.iter().filter_map(|at| self.sections.get(usize::from(*at)));
         let time = |word: &str, unix_ms: u64| {
             let at = Timestamp::from_millisecond(unix_ms as i64).ok()?;
             (unix_ms > 0).then(|| format!("bought {word} {at}"))

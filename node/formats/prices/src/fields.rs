@@ -73,8 +73,7 @@ impl<'t> Reader<'t> {
     pub fn warnings(&self) -> Vec<Message> {
         let mut warnings = self.warnings.clone();
         warnings.sort();
-        let located = self.locate(warnings).into_iter();
-        let lines = located.map(|it| it.what.prefixed(format_args!("line {}", it.line)));
+        let lines = self.locate(warnings).into_iter().map(|it| it.what.prefixed(format_args!("line {}", it.line)));
         lines.collect()
     }
 
@@ -302,8 +301,7 @@ impl<'a, 'i> Fields<'a, 'i> {
     }
 
     fn find(&self, name: &str) -> Option<&'a Value<'i>> {
-        let mut fields = self.table.iter();
-        let found = fields.find(|(key, _)| key.get_ref().eq_ignore_ascii_case(name));
+        let found = self.table.iter().find(|(key, _)| key.get_ref().eq_ignore_ascii_case(name));
         found.map(|(_, value)| value)
     }
 

@@ -56,10 +56,7 @@ fn missed_slot(rule: &Rule, event: &Event<'_>, slots: &[Option<SlotStart>]) -> O
 /// Returns the reason, if the rule cannot lower any list price, or its budget cannot pay for even the smallest
 /// discount.
 fn no_discount(list: &List, rule: &Rule, limits: &Limits) -> Option<Message> {
-    let prices_of_type = |kind: u16| {
-        let rows = list.prices.iter();
-        rows.filter_map(move |row| row[usize::from(kind)])
-    };
+    let prices_of_type = |kind: u16| list.prices.iter().filter_map(move |row| row[usize::from(kind)]);
     let ticket_types = (0..list.types.len() as u16).filter(|kind| rule.is_for_type(*kind));
     let (eligible_prices, floor) = (ticket_types.flat_map(prices_of_type), list.terms.floor());
     let not_sold_warning = Some(message!("terms.idle.type"));

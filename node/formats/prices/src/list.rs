@@ -157,8 +157,7 @@ impl PriceList {
         let starts: Vec<_> = timed.iter().map(|slot| slot.as_ref().map(|it| it.start)).collect();
         let rules = self.list.terms.rules().iter().enumerate();
         let rules = rules.map(|(at, rule)| {
-            let named = rule.sections.iter();
-            let indices = named.filter_map(|section| indices.get(usize::from(*section)));
+            let indices = rule.sections.iter().filter_map(|section| indices.get(usize::from(*section)));
             let mut sections: Vec<u16> = indices.flatten().copied().collect();
             sections.sort_unstable();
             sections.dedup();
@@ -167,12 +166,12 @@ impl PriceList {
                 sections.push(u16::MAX);
             }
             let Some(slot) = self.slots.get(at).copied().flatten() else {
-                return Coverage::new(sections, false, None);
+                return Coverage { sections, misses_slot: false, add_ons: None };
             };
             let start = event.starts_at_ms.zip(self.zone.as_ref());
             let event_matches = start.is_some_and(|(starts_at_ms, zone)| slot.contains(starts_at_ms, zone));
             if starts.iter().all(Option::is_none) {
-                return Coverage::new(sections, !event_matches, None);
+                return Coverage { sections, misses_slot: !event_matches, add_ons: None };
             }
             timed_coverage(slot, sections, &starts, event_matches)
         });
@@ -188,12 +187,6 @@ struct Coverage {
     misses_slot: bool,
     /// Lets an add-on, which has no start time, qualify through the timed ticket that it is bought with.
     add_ons: Option<AddOnSlots>,
-}
-
-impl Coverage {
-    fn new(sections: Vec<u16>, misses_slot: bool, add_ons: Option<AddOnSlots>) -> Coverage {
-        Coverage { sections, misses_slot, add_ons }
-    }
 }
 
 /// Resolves a rule for a plan whose sections have their own start times. There, the event's start says nothing about
@@ -215,11 +208,9 @@ fn timed_coverage(slot: Slot, named: Vec<u16>, starts: &[Option<DateTime>], even
     let add_ons = (!untimed.is_empty() && !is_unused).then_some(AddOnSlots { untimed, slots });
     // Narrow the rule's sections only if the slot matches some but not all of the plan. With tours at 10:00 and 15:00,
     // a morning rule is narrowed to the first, and an evening rule misses its slot altogether.
-    match covered.len() {
-        0 => Coverage::new(named, true, add_ons),
-        count if count == starts.len() => Coverage::new(named, false, add_ons),
-        _ => Coverage::new(covered, false, add_ons),
-    }
+    let misses_slot = covered.is_empty();
+    let sections = if misses_slot || covered.len() == starts.len() { named } else { covered };
+    Coverage { sections, misses_slot, add_ons }
 }
 
 impl Unmatched {

@@ -79,10 +79,8 @@ fn price_list(mut fields: Fields<'_, '_>, reader: &mut Reader<'_>) -> Option<Pri
     }
     let fees = fees.into_iter();
     let fees = fees.filter_map(|value| fee::read(value, &scope, tax_ppm, reader)).collect();
-    let zone = zone.and_then(|value| {
-        let zone = Zone::read(&reader.text(value)?);
-        zone.map_err(|reason| reader.error(value.span(), reason)).ok()
-    });
+    let zone = zone
+        .and_then(|value| Zone::read(&reader.text(value)?).map_err(|reason| reader.error(value.span(), reason)).ok());
 
     // Read the discount rules into parallel lists, with one element for each rule.
     let (mut limits, mut rules, mut slots) = (Vec::new(), Vec::new(), Vec::new());
@@ -268,8 +266,7 @@ fn names(value: Option<&Value<'_>>, id: &str, reader: &mut Reader<'_>) -> Vec<(S
         let message = "the table is empty: add a name like { en = \"Adult\" }, or remove the key";
         reader.warn(value.span(), message);
     }
-    let names = names.into_iter();
-    names.filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?))).collect()
+    names.into_iter().filter_map(|(language, _, name)| Some((language.to_owned(), reader.text(name)?))).collect()
 }
 
 /// Reads `[prices]`. Returns the category names, and the prices by category and ticket type.

@@ -56,8 +56,7 @@ pub struct Cell {
 
 /// Returns the visible sheets that are not blank. Times are rounded to minutes.
 pub fn read(file: &[u8]) -> io::Result<Vec<Sheet>> {
-    let sheets = read_sheets(file, 60, None)?.into_iter();
-    Ok(sheets.map(|(sheet, _)| sheet).collect())
+    Ok(read_sheets(file, 60, None)?.into_iter().map(|(sheet, _)| sheet).collect())
 }
 
 /// Reads a list of payments. It keeps seconds, and repeats a merged date or text in each row that has an

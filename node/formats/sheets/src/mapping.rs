@@ -160,8 +160,7 @@ pub struct Mappings {
 impl Mappings {
     /// Returns the saved mapping, overridden by the given one.
     pub fn for_layout(&self, layout: &str) -> Mapping {
-        let saved = self.saved.get(layout).cloned();
-        saved.unwrap_or_default().with(&self.given)
+        self.saved.get(layout).cloned().unwrap_or_default().with(&self.given)
     }
 
     /// Returns the encoding that the given mapping names, or else the one that is saved for the file's layout.

@@ -187,8 +187,7 @@ impl<'a> Row<'a> {
         // A cell is inexact if its text may differ from what a spreadsheet shows. Only columns that are in use matter.
         let mut inexact = self.cells.iter().filter(|cell| !cell.is_exact);
         inexact.find_map(|cell| {
-            let mut columns = self.table.columns.iter();
-            let (field, _) = columns.find(|(_, column)| **column == cell.column)?;
+            let (field, _) = self.table.columns.iter().find(|(_, column)| **column == cell.column)?;
             let text = &cell.text;
             if cell.is_date && !dates.contains(field) {
                 Some(message!("import.became_date", text))

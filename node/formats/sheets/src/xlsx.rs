@@ -55,8 +55,7 @@ pub(crate) fn read(archive: &mut Archive<'_>, book: &mut Workbook) -> io::Result
             "workbookPr" => book.counts_from_1904 |= is_set("date1904"),
             "calcPr" => is_calculated = !is_set("fullCalcOnLoad"),
             "sheet" if matches!(attribute(tag, "state").as_str(), "" | "visible") => {
-                let part = parts.0.remove(&attribute(tag, "id"));
-                let (_, path) = part.ok_or_else(|| damaged("a sheet is missing"))?;
+                let (_, path) = parts.0.remove(&attribute(tag, "id")).ok_or_else(|| damaged("a sheet is missing"))?;
                 sheets.push((attribute(tag, "name"), path));
             }
             _ => {}

@@ -118,15 +118,15 @@ impl Stream {
             if length == COPY_MAX {
                 self.code(0b11_0001, 6);
             } else {
-                self.ranged(length - COPY_MIN, 2, (0b110_0100, 7));
+                self.ranged(length - COPY_MIN, 2, 0b110_0100, 7);
             }
-            self.ranged(row.len() - 1, 1, (0, 4));
+            self.ranged(row.len() - 1, 1, 0, 4);
             left -= length;
         }
     }
 
     /// Writes a length or a distance: a symbol for its magnitude and next `precision` bits, and then its other bits.
-    fn ranged(&mut self, value: usize, precision: u32, (first_code, bits): (usize, u32)) {
+    fn ranged(&mut self, value: usize, precision: u32, first_code: usize, bits: u32) {
         let extra = value.max(1).ilog2().saturating_sub(precision);
         self.code(first_code + ((extra as usize) << precision) + (value >> extra), bits);
         self.number(value % (1 << extra), extra);

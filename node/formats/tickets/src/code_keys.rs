@@ -65,8 +65,8 @@ impl CodeKeys {
     }
 
     fn verify_exact(&self, code: &str, now_ms: u64, slack_s: u64) -> Result<VerifiedCode, CodeError> {
-        if let Some((ticket, otp)) = rotating::parse(code) {
-            Rotating::new(ticket, self.rotating).verify(otp, now_ms, slack_s)?;
+        if let Some((ticket, (password, unix_s))) = rotating::parse(code) {
+            Rotating::new(ticket, self.rotating).verify(password, unix_s, now_ms, slack_s)?;
             return Ok(VerifiedCode { ticket, kind: 0, is_rotating: true });
         }
         let payload = signed::verify(code, &[self.public])?;

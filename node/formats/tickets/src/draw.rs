@@ -4,11 +4,11 @@ use std::sync::Mutex;
 
 use flate2::Crc;
 use libdeflater::{CompressionLvl, Compressor};
+use onsale_units::lock;
 use qrcode::render::svg;
 use qrcode::{EcLevel, QrCode};
 
 use crate::bitmap::Bitmap;
-use crate::lock;
 
 /// The minimum width and height of an SVG, in pixels.
 const SIZE: u32 = 240;
@@ -26,7 +26,7 @@ pub fn svg(code: &str) -> Option<String> {
 /// Draws a code as a QR code in PNG, with eight pixels to a module. Returns `None` if it is too long for one.
 pub fn png(code: &str) -> Option<Vec<u8>> {
     let Bitmap { side, compressed } = Bitmap::of_code(code)?;
-    Some(png_file((side, side), [1, 0], compressed))
+    Some(png_file(side, side, [1, 0], compressed))
 }
 
 /// Encodes a square greyscale PNG from rows that each start with their filter type.
@@ -36,10 +36,10 @@ pub(crate) fn grey_png(side: u32, bit_depth: u8, rows: &[u8]) -> Vec<u8> {
 
 /// Encodes a PNG whose `format` is the bit depth and the colour type.
 pub(crate) fn encode_png(size: (u32, u32), format: [u8; 2], rows: &[u8]) -> Vec<u8> {
-    png_file(size, format, zlib(rows))
+    png_file(size.0, size.1, format, zlib(rows))
 }
 
-fn png_file((width, height): (u32, u32), format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
+fn png_file(width: u32, height: u32, format: [u8; 2], compressed: Vec<u8>) -> Vec<u8> {
     // The zeros select standard compression and filtering, and no interlacing.
     let header = [&width.to_be_bytes()[..], &height.to_be_bytes(), &format, &[0; 3]].concat();
     let mut png = PNG_SIGNATURE.to_vec();

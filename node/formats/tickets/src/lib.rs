@@ -32,7 +32,7 @@ pub use keyboard::recover_season_code;
 pub use scanner::Scanner;
 pub use verdict::{Claim, DOCUMENT_DIFFERS, DOCUMENT_NEEDED, DocumentError, NAME_MATCHES_MAX, Verdict};
 
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, OnceLock};
 
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use sha2::Sha256;
@@ -137,9 +137,4 @@ fn derive(secret: [u8; 32], purpose: &str) -> [u8; 32] {
     let mut mac = Hmac::<Sha256>::new(&block.into());
     mac.update(purpose.as_bytes());
     mac.finalize().into_bytes().into()
-}
-
-/// Locks a cache, which a panic in another thread leaves usable.
-fn lock<T>(cache: &Mutex<T>) -> MutexGuard<'_, T> {
-    cache.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -31,6 +31,7 @@ use std::panic::{AssertUnwindSafe, catch_unwind};
 use std::sync::{Arc, LazyLock, Mutex};
 
 use onsale_units::color::Brand;
+use onsale_units::lock;
 use pdf_writer::{Filter, Name, Pdf, Rect, Ref, Settings, TextStr};
 
 pub use self::badges::Badge;
@@ -44,7 +45,6 @@ use self::ranking::Forms;
 use crate::bitmap::Bitmap;
 use crate::cache::{Cache, cached};
 use crate::draw::zlib;
-use crate::lock;
 
 const COMPACT: Settings = Settings { pretty: false };
 const CACHED_ENDINGS_MAX: usize = 32;

@@ -33,7 +33,7 @@ impl Rotating {
         fill(&self.pattern, &value, unix_s)
     }
 
-    pub(super) fn verify(&self, (value, unix_s): (&str, u64), now_ms: u64, slack_s: u64) -> Result<(), CodeError> {
+    pub(super) fn verify(&self, value: &str, unix_s: u64, now_ms: u64, slack_s: u64) -> Result<(), CodeError> {
         if password(&self.key, unix_s / PERIOD_S, DIGITS) != value {
             return Err(CodeError::Forged);
         }

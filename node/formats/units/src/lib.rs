@@ -8,6 +8,7 @@ pub mod duration;
 pub mod email;
 pub mod file;
 pub mod message;
+mod mutex;
 pub mod phone;
 pub mod qr;
 pub mod slot;
@@ -16,3 +17,4 @@ pub mod url;
 pub mod visit;
 
 pub use self::message::Message;
+pub use self::mutex::lock;

@@ -234,16 +234,24 @@ fn paid(id: PaymentId, charges: Vec<Charge>) -> PaymentStatus {
 }
 
 fn processing(id: PaymentId) -> PaymentStatus {
-    PaymentStatus { is_processing: true, ..unpaid(id, true) }
+    PaymentStatus { is_processing: true, ..awaiting(id) }
 }
 
 fn refused(id: PaymentId, reason: String) -> PaymentStatus {
-    PaymentStatus { refusal: Some(reason), ..unpaid(id, false) }
+    PaymentStatus { refusal: Some(reason), ..ended_unpaid(id) }
 }
 
 /// Marks a payment as closed, unless it is still processing.
 fn closed(status: PaymentStatus) -> PaymentStatus {
     PaymentStatus { is_open: status.is_processing, ..status }
+}
+
+fn awaiting(id: PaymentId) -> PaymentStatus {
+    unpaid(id, true)
+}
+
+fn ended_unpaid(id: PaymentId) -> PaymentStatus {
+    unpaid(id, false)
 }
 
 fn unpaid(id: PaymentId, is_open: bool) -> PaymentStatus {

@@ -9,8 +9,7 @@ pub struct Units(pub BTreeMap<String, i8>);
 
 impl Units {
     fn extra_decimals(&self, currency: &str) -> i8 {
-        let mut entries = self.0.iter();
-        let entry = entries.find(|(name, _)| name.eq_ignore_ascii_case(currency));
+        let entry = self.0.iter().find(|(name, _)| name.eq_ignore_ascii_case(currency));
         entry.map_or(0, |(_, decimals)| *decimals)
     }
 

@@ -5,10 +5,10 @@ mod range;
 
 use std::io;
 use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
-use std::sync::{Mutex, PoisonError, mpsc};
+use std::sync::{Mutex, mpsc};
 use std::time::{Duration, Instant};
 
-use onsale_units::Message;
+use onsale_units::{Message, lock};
 use rustls::pki_types::{DnsName, ServerName};
 
 use range::{Range, is_private};
@@ -101,7 +101,7 @@ impl Guard {
         if let ServerName::IpAddress(address) = self.host {
             return Ok(vec![SocketAddr::new(address.into(), self.port)]);
         }
-        let cache = || self.cache.lock().unwrap_or_else(PoisonError::into_inner);
+        let cache = || lock(&self.cache);
         if let Some((at, addresses)) = &*cache()
             && at.elapsed() < DNS_TTL
         {

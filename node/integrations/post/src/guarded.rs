@@ -1,9 +1,9 @@
 //! HTTP clients for user-supplied URLs, with the same protection against request forgery (SSRF) as webhooks.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use onsale_units::Message;
+use onsale_units::{Message, lock};
 use ureq::Agent;
 use ureq::http::Uri;
 use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
@@ -40,8 +40,7 @@ impl AddressGuard {
 
     /// Returns the allowed addresses of a URL's host, for a client that makes its own connections.
     pub fn addresses(&self, url: &str, timeout: Duration) -> Result<Vec<std::net::SocketAddr>, String> {
-        let addresses = self.guard(url).map_err(Message::into_text)?.addresses(timeout);
-        addresses.map_err(|error| error.to_string())
+        self.guard(url).map_err(Message::into_text)?.addresses(timeout).map_err(|error| error.to_string())
     }
 
     fn guard(&self, url: &str) -> Result<Guard, Message> {
@@ -66,7 +65,7 @@ impl Resolver for AddressGuard {
     ) -> Result<ResolvedSocketAddrs, ureq::Error> {
         let authority = url.authority().map_or("", |it| it.as_str());
         let origin = format!("{}://{authority}", url.scheme_str().unwrap_or_default());
-        let mut last = self.last.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut last = lock(&self.last);
         let guard = match &*last {
             Some((cached, guard)) if *cached == origin => Arc::clone(guard),
             _ => Arc::new(self.guard(&origin).map_err(std::io::Error::other)?),

@@ -10,7 +10,7 @@ mod reply;
 mod token_store;
 mod wire;
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use crate::guard::Guard;
@@ -20,6 +20,7 @@ pub use connection::Security;
 use connection::{Connection, Connector, Limits};
 pub use message::Mailbox;
 pub use oauth::OAuthConfig;
+use onsale_units::lock;
 use pace::Pace;
 use pool::Pool;
 pub use reply::{Failure, Step};
@@ -157,8 +158,4 @@ impl Adapter for Smtp {
     fn interval(&self) -> Duration {
         lock(&self.pace).interval(Instant::now())
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -83,8 +83,7 @@ pub fn read(start: &str, text: &mut dyn BufRead, context: &mut Context<'_>) -> i
         context.line = record.line;
         let outcome = record.cells.and_then(|values| {
             let cells = Cells { header: &header, values: &values };
-            let mut names = header.iter().enumerate();
-            if names.all(|(index, name)| normalize_column(cells.at(index)) == *name) {
+            if header.iter().enumerate().all(|(index, name)| normalize_column(cells.at(index)) == *name) {
                 is_below_header = true;
             } else if !values.iter().all(String::is_empty) && !format.read_metadata(cells, context)? {
                 let width_check = cells.check_width();

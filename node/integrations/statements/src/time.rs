@@ -108,10 +108,7 @@ fn to_iso(text: &str, order: DateOrder) -> Option<String> {
     let [first, second, third] = parts.filter(|part| !part.is_empty()).collect::<Vec<_>>()[..] else {
         return None;
     };
-    let month_index = |part: &str| {
-        let mut months = MONTHS.iter();
-        months.position(|name| part.len() >= 3 && name.starts_with(part))
-    };
+    let month_index = |part: &str| MONTHS.iter().position(|name| part.len() >= 3 && name.starts_with(part));
     // A month's name, a leading year or dots (always day-first) decide the order. Otherwise `order` does.
     let (year, month, day) = if month_index(first).is_some() {
         (third, first, second)

@@ -198,8 +198,7 @@ impl Files {
     fn roots(&self, name: &str) -> Result<Arc<RootCertStore>, LoadError> {
         let mut roots = RootCertStore::empty();
         for certificate in self.chain(name)? {
-            let result = roots.add(certificate);
-            result.map_err(|error| self.error(name, describe(&error)))?;
+            roots.add(certificate).map_err(|error| self.error(name, describe(&error)))?;
         }
         Ok(Arc::new(roots))
     }

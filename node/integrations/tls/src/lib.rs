@@ -20,11 +20,12 @@ pub use net::{Client, is_pair};
 
 use std::fmt;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
 use onsale_cluster::components::{Incoming, Net, WallClock};
+use onsale_units::lock;
 use rustls::crypto::CryptoProvider;
 
 use self::directory::{Certificates, Expiry, Files, LoadError, TlsSettings};
@@ -76,7 +77,7 @@ impl Tls {
 
     /// Reloads the files and returns whether they changed. After an error, the previous certificates stay in use.
     pub fn reload(&self) -> Result<bool, LoadError> {
-        let mut loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut loaded = lock(&self.loaded);
         let result = Files::read(&self.settings).and_then(|files| {
             if files == loaded.files {
                 return Ok(None);
@@ -114,7 +115,7 @@ impl Tls {
 
     /// Returns the error of the last reload, if it failed.
     pub fn last_reload_error(&self) -> Option<LoadError> {
-        let loaded = self.loaded.lock().unwrap_or_else(PoisonError::into_inner);
+        let loaded = lock(&self.loaded);
         loaded.error.clone()
     }
 

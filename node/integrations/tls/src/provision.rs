@@ -43,8 +43,7 @@ impl Authorities {
         }
         std::fs::create_dir_all(dir).map_err(io_error(dir))?;
         let make = |signs, certificate: &str, key: &str| {
-            let result = Authority::make(signs, cluster, now_s);
-            let (authority, pair) = result.map_err(issue_error(dir))?;
+            let (authority, pair) = Authority::make(signs, cluster, now_s).map_err(issue_error(dir))?;
             write_pair(dir, &pair, certificate, key)?;
             Ok(authority)
         };

@@ -10,9 +10,8 @@ use onsale_api::ledger::statement::totals;
 use onsale_engine::account::{Account, AccountError};
 use onsale_engine::routing::Router;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::account_service_server::AccountService;
 use tokio::time::{Instant, sleep};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::meter::CallMeter;
 use crate::metrics::Method;
@@ -36,22 +35,20 @@ pub(crate) fn account_error(error: AccountError) -> Status {
     }
 }
 
-#[tonic::async_trait]
-impl AccountService for Accounts {
-    async fn read_feed(&self, request: Request<pb::ReadFeedRequest>) -> Result<Response<pb::ReadFeedResponse>, Status> {
+/// The rpcs of `AccountService`.
+impl Accounts {
+    pub async fn read_feed(&self, request: Request<pb::ReadFeedRequest>) -> Result<pb::ReadFeedResponse, Status> {
         let account = Account::of(&self.0.admit_report(&request)?);
         let deadline = deadline::for_call(request.metadata(), self.0.config.timeout)?;
         let pb::ReadFeedRequest { position, limit } = request.into_inner();
         let page = account.read_feed(&*self.0.router, &position, limit, deadline);
-        page.await.map(Response::new).map_err(account_error)
+        page.await.map_err(account_error)
     }
 
-    type WatchFeedStream = BoxStream<'static, Result<pb::WatchFeedResponse, Status>>;
-
-    async fn watch_feed(
+    pub async fn watch_feed(
         &self,
         request: Request<pb::WatchFeedRequest>,
-    ) -> Result<Response<Self::WatchFeedStream>, Status> {
+    ) -> Result<BoxStream<'static, Result<pb::WatchFeedResponse, Status>>, Status> {
         let caller = self.0.admit_report(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
         let watch = Watch {
@@ -67,13 +64,13 @@ impl AccountService for Accounts {
         let pages = futures::stream::iter([Ok(first)]).chain(rest).boxed();
         let mut meter = CallMeter::begin(&self.0.metrics, Method::WATCH_FEED);
         let pages = until_ended(pages, end).inspect_err(move |status| meter.set_code(status.code()));
-        Ok(Response::new(pages.boxed()))
+        Ok(pages.boxed())
     }
 
-    async fn get_statement(
+    pub async fn get_statement(
         &self,
         request: Request<pb::GetStatementRequest>,
-    ) -> Result<Response<pb::GetStatementResponse>, Status> {
+    ) -> Result<pb::GetStatementResponse, Status> {
         let account = Account::of(&self.0.admit_report(&request)?);
         let deadline = deadline::for_call(request.metadata(), STATEMENT_TIMEOUT)?;
         let message = request.into_inner();
@@ -85,7 +82,7 @@ impl AccountService for Accounts {
         lines.retain(|line| line.event_id >= message.from_event_id);
         let next = lines.get(LINES_PER_PAGE).map(|line| line.event_id);
         lines.retain(|line| next.is_none_or(|next| line.event_id < next));
-        Ok(Response::new(pb::GetStatementResponse { lines, totals, next_event_id: next.unwrap_or(0) }))
+        Ok(pb::GetStatementResponse { lines, totals, next_event_id: next.unwrap_or(0) })
     }
 }
 

@@ -20,20 +20,17 @@ use onsale_engine::input::Violations;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::Rpc;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::after_sale_service_server::AfterSaleService;
 use onsale_tickets::TicketId;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::call::Call;
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Sales, id_or_key, parse_id};
+use crate::sales::{Sales, execute_command, id_or_key, parse_id};
 use crate::season::Seasons;
 use crate::{CallCategory, Port, contacts, output, peer, privacy, references, status};
 
 const OFFERS_MAX: usize = 500;
-
-type RpcResult<T> = Result<Response<T>, Status>;
 
 #[derive(Clone)]
 pub struct AfterSale {
@@ -52,20 +49,16 @@ impl AfterSale {
         event_id: u64,
         request: Request<M>,
         local: fn(&Sale, M, ReaderIdentity, u64) -> Result<T, Status>,
-    ) -> RpcResult<T> {
+    ) -> Result<T, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let sale = SaleId(event_id);
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
-            Location::Remote(channel) => {
-                let response = peer::forward(channel, message, reader, deadline).await?;
-                Ok(Response::new(response.into_inner()))
-            }
+            Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await,
             Location::Local(replica) => {
-                // Confirm leadership first, so that the read sees every acknowledged change.
-                reads::await_local(deadline, replica.read_barrier()).await?;
+                reads::prove_leadership(&replica, deadline).await?;
                 let read = replica.read_now(move |sale, now_ms| local(sale, message, reader, now_ms));
-                reads::await_local(deadline, read).await?.map(Response::new)
+                reads::await_local(deadline, read).await?
             }
         }
     }
@@ -133,9 +126,9 @@ fn get_case(
     _: u64,
 ) -> Result<pb::GetCaseResponse, Status> {
     let id = OrderId(parse_id("order_id", &message.order_id)?);
-    let order = sale.order(id).ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    let order = sale.order(id).ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
     if order.partner != partner {
-        return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
+        return Err(status::refused(Rejection::OrderOfAnotherPartner));
     }
     let record = sale.after_sale_record(id).cloned().unwrap_or_default();
     Ok(pb::GetCaseResponse {
@@ -147,73 +140,74 @@ fn get_case(
     })
 }
 
-#[tonic::async_trait]
-impl AfterSaleService for AfterSale {
-    async fn quote_return(&self, request: Request<pb::QuoteReturnRequest>) -> RpcResult<pb::QuoteReturnResponse> {
+/// The rpcs of `AfterSaleService`.
+impl AfterSale {
+    pub async fn quote_return(
+        &self,
+        request: Request<pb::QuoteReturnRequest>,
+    ) -> Result<pb::QuoteReturnResponse, Status> {
         self.read(request.get_ref().event_id, request, quote_return).await
     }
 
-    async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> RpcResult<pb::GetTermsResponse> {
+    pub async fn get_terms(&self, request: Request<pb::GetTermsRequest>) -> Result<pb::GetTermsResponse, Status> {
         self.read(request.get_ref().event_id, request, terms::get).await
     }
 
-    async fn quote_deal(&self, request: Request<pb::QuoteDealRequest>) -> RpcResult<pb::QuoteDealResponse> {
-        Box::pin(quotes::deal_or_gift_card(&self.port, request)).await.map(Response::new)
+    pub async fn quote_deal(&self, request: Request<pb::QuoteDealRequest>) -> Result<pb::QuoteDealResponse, Status> {
+        quotes::deal_or_gift_card(&self.port, request).await
     }
 
-    async fn quote_date_exchange(
+    pub async fn quote_date_exchange(
         &self,
         request: Request<pb::QuoteDateExchangeRequest>,
-    ) -> RpcResult<pb::QuoteDateExchangeResponse> {
-        other_date::quote(&self.port, request).await.map(Response::new)
+    ) -> Result<pb::QuoteDateExchangeResponse, Status> {
+        other_date::quote(&self.port, request).await
     }
 
-    async fn exchange_date(
+    pub async fn exchange_date(
         &self,
         mut request: Request<pb::ExchangeDateRequest>,
-    ) -> RpcResult<pb::ExchangeDateResponse> {
+    ) -> Result<pb::ExchangeDateResponse, Status> {
         references::accept(&self.port, &mut request).await?;
-        other_date::exchange(&self.port, request).await.map(Response::new)
+        other_date::exchange(&self.port, request).await
     }
 
-    async fn quote_resale(&self, request: Request<pb::QuoteResaleRequest>) -> RpcResult<pb::QuoteResaleResponse> {
+    pub async fn quote_resale(
+        &self,
+        request: Request<pb::QuoteResaleRequest>,
+    ) -> Result<pb::QuoteResaleResponse, Status> {
         self.read(request.get_ref().event_id, request, quotes::resale).await
     }
 
-    async fn list_offers(&self, request: Request<pb::ListOffersRequest>) -> RpcResult<pb::ListOffersResponse> {
+    pub async fn list_offers(&self, request: Request<pb::ListOffersRequest>) -> Result<pb::ListOffersResponse, Status> {
         self.read(request.get_ref().event_id, request, list_offers).await
     }
 
-    async fn get_case(&self, request: Request<pb::GetCaseRequest>) -> RpcResult<pb::GetCaseResponse> {
+    pub async fn get_case(&self, request: Request<pb::GetCaseRequest>) -> Result<pb::GetCaseResponse, Status> {
         self.read(request.get_ref().event_id, request, get_case).await
     }
 
-    async fn get_group(&self, request: Request<pb::GetGroupRequest>) -> RpcResult<pb::GetGroupResponse> {
+    pub async fn get_group(&self, request: Request<pb::GetGroupRequest>) -> Result<pb::GetGroupResponse, Status> {
         self.read(request.get_ref().event_id, request, |sale, message, reader, now_ms| {
             crate::inventory::group(sale, message, reader.partner, now_ms)
         })
         .await
     }
 
-    async fn join_group(&self, mut request: Request<pb::JoinGroupRequest>) -> RpcResult<pb::JoinGroupResponse> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::JoinGroupResponse { log_index }))
+    pub async fn join_group(&self, request: Request<pb::JoinGroupRequest>) -> Result<pb::JoinGroupResponse, Status> {
+        let log_index = self.sales.execute_referenced(request).await?.log_index;
+        Ok(pb::JoinGroupResponse { log_index })
     }
 
-    async fn return_tickets(
+    pub async fn return_tickets(
         &self,
-        mut request: Request<pb::ReturnTicketsRequest>,
-    ) -> RpcResult<pb::ReturnTicketsResponse> {
-        references::accept(&self.port, &mut request).await?;
-        let result = self.sales.execute(request).await?;
-        Ok(Response::new(pb::ReturnTicketsResponse {
-            seats: output::runs(&result.done.seats),
-            log_index: result.log_index,
-        }))
+        request: Request<pb::ReturnTicketsRequest>,
+    ) -> Result<pb::ReturnTicketsResponse, Status> {
+        let result = self.sales.execute_referenced(request).await?;
+        Ok(pb::ReturnTicketsResponse { seats: output::runs(&result.done.seats), log_index: result.log_index })
     }
 
-    async fn make_deal(&self, mut request: Request<pb::MakeDealRequest>) -> RpcResult<pb::MakeDealResponse> {
+    pub async fn make_deal(&self, mut request: Request<pb::MakeDealRequest>) -> Result<pb::MakeDealResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
         let message = request.get_mut();
@@ -226,7 +220,7 @@ impl AfterSaleService for AfterSale {
             contacts::store_for_payment(&self.port, &request, "order.", order, Vec::new()).await?;
             if let Some(pb::make_deal_request::Deal::Voucher(code)) = &request.get_ref().deal {
                 let call = Call::new(&request);
-                Box::pin(crate::gift_cards::reserve(&self.port, &call, order, code, None)).await?;
+                crate::gift_cards::reserve(&self.port, &call, order, code, None).await?;
             }
         }
         let result = self.sales.execute(request).await?;
@@ -236,215 +230,131 @@ impl AfterSaleService for AfterSale {
             _ if !seats.is_empty() => None,
             (Some(AnswerDetail::Payment(payment)), Some(page)) => Some(page.open(partners, *payment).await?),
             // The payment ended so long ago that the sale no longer stores it.
-            _ => return Err(status::rejected(Rejection::UnknownPayment, 0)),
+            _ => return Err(status::refused(Rejection::UnknownPayment)),
         };
         let order = result.message.order.unwrap_or_default();
-        Ok(Response::new(pb::MakeDealResponse {
+        Ok(pb::MakeDealResponse {
             order_id: id_or_key(order.order_id, order.idempotency_key),
             seats,
             payment,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn give_ticket(&self, mut request: Request<pb::GiveTicketRequest>) -> RpcResult<pb::GiveTicketResponse> {
+    pub async fn give_ticket(
+        &self,
+        mut request: Request<pb::GiveTicketRequest>,
+    ) -> Result<pb::GiveTicketResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         if let Some(recipient) = &request.get_ref().recipient {
             let log_index = contacts::send_ticket(&self.port, &request, recipient).await?;
-            return Ok(Response::new(pb::GiveTicketResponse { log_index }));
+            return Ok(pb::GiveTicketResponse { log_index });
         }
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::GiveTicketResponse { log_index }))
+        Ok(pb::GiveTicketResponse { log_index })
     }
 
-    async fn offer_gift(&self, mut request: Request<pb::OfferGiftRequest>) -> RpcResult<pb::OfferGiftResponse> {
+    pub async fn offer_gift(
+        &self,
+        mut request: Request<pb::OfferGiftRequest>,
+    ) -> Result<pb::OfferGiftResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.offer(request).await?;
-        Ok(Response::new(pb::OfferGiftResponse { log_index }))
+        Ok(pb::OfferGiftResponse { log_index })
     }
 
-    async fn accept_gift(&self, mut request: Request<pb::AcceptGiftRequest>) -> RpcResult<pb::AcceptGiftResponse> {
+    pub async fn accept_gift(
+        &self,
+        mut request: Request<pb::AcceptGiftRequest>,
+    ) -> Result<pb::AcceptGiftResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let log_index = self.accept(request).await?;
-        Ok(Response::new(pb::AcceptGiftResponse { log_index }))
+        Ok(pb::AcceptGiftResponse { log_index })
     }
 
-    async fn recall_gift(&self, mut request: Request<pb::RecallGiftRequest>) -> RpcResult<pb::RecallGiftResponse> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::RecallGiftResponse { log_index }))
+    pub async fn recall_gift(&self, request: Request<pb::RecallGiftRequest>) -> Result<pb::RecallGiftResponse, Status> {
+        let log_index = self.sales.execute_referenced(request).await?.log_index;
+        Ok(pb::RecallGiftResponse { log_index })
     }
 
-    async fn give_back_gift(
+    pub async fn give_back_gift(
         &self,
-        mut request: Request<pb::GiveBackGiftRequest>,
-    ) -> RpcResult<pb::GiveBackGiftResponse> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::GiveBackGiftResponse { log_index }))
+        request: Request<pb::GiveBackGiftRequest>,
+    ) -> Result<pb::GiveBackGiftResponse, Status> {
+        let log_index = self.sales.execute_referenced(request).await?.log_index;
+        Ok(pb::GiveBackGiftResponse { log_index })
     }
 
-    async fn change_waitlist_place(
+    pub async fn change_waitlist_place(
         &self,
         request: Request<pb::ChangeWaitlistPlaceRequest>,
-    ) -> RpcResult<pb::ChangeWaitlistPlaceResponse> {
+    ) -> Result<pb::ChangeWaitlistPlaceResponse, Status> {
         let command = waitlist::change(request.get_ref())?;
-        let request = Call::new(&request).new_request(command);
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::ChangeWaitlistPlaceResponse { log_index }))
+        let log_index = execute_command(&self.port, &Call::new(&request), command).await?.log_index;
+        Ok(pb::ChangeWaitlistPlaceResponse { log_index })
     }
 
-    async fn get_waitlist_place(
+    pub async fn get_waitlist_place(
         &self,
         request: Request<pb::GetWaitlistPlaceRequest>,
-    ) -> RpcResult<pb::GetWaitlistPlaceResponse> {
+    ) -> Result<pb::GetWaitlistPlaceResponse, Status> {
         self.read(request.get_ref().event_id, request, waitlist::place).await
     }
 
-    async fn offer_ticket(&self, mut request: Request<pb::OfferTicketRequest>) -> RpcResult<pb::OfferTicketResponse> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::OfferTicketResponse { log_index }))
+    pub async fn offer_ticket(
+        &self,
+        request: Request<pb::OfferTicketRequest>,
+    ) -> Result<pb::OfferTicketResponse, Status> {
+        let log_index = self.sales.execute_referenced(request).await?.log_index;
+        Ok(pb::OfferTicketResponse { log_index })
     }
 
-    async fn describe_ticket(
+    pub async fn describe_ticket(
         &self,
         mut request: Request<pb::DescribeTicketRequest>,
-    ) -> RpcResult<pb::DescribeTicketResponse> {
+    ) -> Result<pb::DescribeTicketResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::DescribeTicketResponse { log_index }))
+        Ok(pb::DescribeTicketResponse { log_index })
     }
 
-    async fn describe_order(
+    pub async fn describe_order(
         &self,
         mut request: Request<pb::DescribeOrderRequest>,
-    ) -> RpcResult<pb::DescribeOrderResponse> {
+    ) -> Result<pb::DescribeOrderResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let request = privacy::seal(&self.port, request).await?;
         let call = Call::new(&request);
         let result = self.sales.execute(request).await?;
         Seasons::new(self.port.clone()).share_contact(&call, &result).await?;
-        let log_index = result.log_index;
-        Ok(Response::new(pb::DescribeOrderResponse { log_index }))
+        Ok(pb::DescribeOrderResponse { log_index: result.log_index })
     }
 
-    async fn set_answers(&self, mut request: Request<pb::SetAnswersRequest>) -> RpcResult<pb::SetAnswersResponse> {
+    pub async fn set_answers(
+        &self,
+        mut request: Request<pb::SetAnswersRequest>,
+    ) -> Result<pb::SetAnswersResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let log_index = crate::answers::set(&self.port, request).await?;
-        Ok(Response::new(pb::SetAnswersResponse { log_index }))
+        Ok(pb::SetAnswersResponse { log_index })
     }
 
-    async fn ask_reminder(&self, request: Request<pb::AskReminderRequest>) -> RpcResult<pb::AskReminderResponse> {
+    pub async fn ask_reminder(
+        &self,
+        request: Request<pb::AskReminderRequest>,
+    ) -> Result<pb::AskReminderResponse, Status> {
         let request = privacy::seal(&self.port, request).await?;
         let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(pb::AskReminderResponse { log_index }))
+        Ok(pb::AskReminderResponse { log_index })
     }
 
-    async fn export_subject(&self, request: Request<pb::ExportSubjectRequest>) -> RpcResult<pb::ExportSubjectResponse> {
-        privacy::export(&self.port, request).await.map(Response::new)
-    }
-
-    async fn erase_subject(&self, request: Request<pb::EraseSubjectRequest>) -> RpcResult<pb::EraseSubjectResponse> {
-        privacy::erase(&self.port, request).await.map(Response::new)
-    }
-
-    async fn get_invoices(&self, request: Request<pb::GetInvoicesRequest>) -> RpcResult<pb::GetInvoicesResponse> {
-        let result = crate::corrections::get_invoices(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn get_contact(&self, request: Request<pb::GetContactRequest>) -> RpcResult<pb::GetContactResponse> {
-        let result = crate::corrections::get(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn correct_contact(
-        &self,
-        request: Request<pb::CorrectContactRequest>,
-    ) -> RpcResult<pb::CorrectContactResponse> {
-        let result = crate::corrections::correct(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn attach_referral(
-        &self,
-        request: Request<pb::AttachReferralRequest>,
-    ) -> RpcResult<pb::AttachReferralResponse> {
-        let result = crate::referrals::attach(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn report_visits(&self, request: Request<pb::ReportVisitsRequest>) -> RpcResult<pb::ReportVisitsResponse> {
-        let result = crate::visits::report(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn check_member(&self, request: Request<pb::CheckMemberRequest>) -> RpcResult<pb::CheckMemberResponse> {
-        let result = crate::members::check(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn confirm_consent(
-        &self,
-        request: Request<pb::ConfirmConsentRequest>,
-    ) -> RpcResult<pb::ConfirmConsentResponse> {
-        let result = crate::consents::confirm(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn withdraw_consent(
-        &self,
-        request: Request<pb::WithdrawConsentRequest>,
-    ) -> RpcResult<pb::WithdrawConsentResponse> {
-        let result = crate::consents::withdraw(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn list_consents(&self, request: Request<pb::ListConsentsRequest>) -> RpcResult<pb::ListConsentsResponse> {
-        let result = crate::consents::list(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn disown_order(&self, request: Request<pb::DisownOrderRequest>) -> RpcResult<pb::DisownOrderResponse> {
-        let result = crate::corrections::disown(&self.port, request).await;
-        result.map(Response::new)
-    }
-
-    async fn list_orders(&self, request: Request<pb::ListOrdersRequest>) -> RpcResult<pb::ListOrdersResponse> {
-        crate::order_list::list(&self.port, request).await.map(Response::new)
-    }
-
-    async fn get_order_details(
+    pub async fn get_order_details(
         &self,
         request: Request<pb::GetOrderDetailsRequest>,
-    ) -> RpcResult<pb::GetOrderDetailsResponse> {
+    ) -> Result<pb::GetOrderDetailsResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
-        crate::order_details::get(&self.port, request.into_inner(), reader, deadline).await.map(Response::new)
-    }
-
-    async fn announce_shop(&self, request: Request<pb::AnnounceShopRequest>) -> RpcResult<pb::AnnounceShopResponse> {
-        crate::shops::announce(&self.port, request).await.map(Response::new)
-    }
-
-    async fn send_link(&self, request: Request<pb::SendLinkRequest>) -> RpcResult<pb::SendLinkResponse> {
-        crate::sign_in::send_link(&self.port, &request).map(Response::new)
-    }
-
-    async fn revoke_token(&self, request: Request<pb::RevokeTokenRequest>) -> RpcResult<pb::RevokeTokenResponse> {
-        crate::revoked_tokens::revoke(&self.port, request).await.map(Response::new)
-    }
-
-    async fn list_revoked_tokens(
-        &self,
-        request: Request<pb::ListRevokedTokensRequest>,
-    ) -> RpcResult<pb::ListRevokedTokensResponse> {
-        crate::revoked_tokens::list(&self.port, &request).map(Response::new)
-    }
-
-    async fn get_erasure(&self, request: Request<pb::GetErasureRequest>) -> RpcResult<pb::GetErasureResponse> {
-        privacy::erasure(&self.port, &request).map(Response::new)
+        crate::order_details::get(&self.port, request.into_inner(), reader, deadline).await
     }
 }

@@ -15,7 +15,7 @@ use tonic::{Request, Status};
 use crate::call::Call;
 use crate::privacy::seal_person;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Sales, parse_id};
+use crate::sales::{execute_command, parse_id};
 use crate::{CallCategory, Port, peer, status};
 
 /// Serves `SetAnswers`, and returns the log index.
@@ -28,12 +28,12 @@ pub(crate) async fn set(port: &Port, request: Request<pb::SetAnswersRequest>) ->
     for (place, person) in check(&questions(port, &call, event_id).await?, &given)? {
         answers.push((place, seal_person(port, &call, event_id, &person).await?));
     }
-    let request = call.new_request(EncryptedCommand {
+    let command = EncryptedCommand {
         event_id,
         key: Some(message.idempotency_key.to_vec()),
         service: Service::SetAnswers { order, answers },
-    });
-    Ok(Sales::new(port.clone()).execute(request).await?.log_index)
+    };
+    Ok(execute_command(port, &call, command).await?.log_index)
 }
 
 /// Returns a checkout's holders, followed by its checked answers.
@@ -66,10 +66,10 @@ async fn check_required(port: &Port, call: &Call, event_id: u64, checkout: &Chec
         return Ok(());
     }
     let ask = NodeCall::Unanswered { hold, answered: answers::answered(&checkout.answers) };
-    match customers.ask_event::<Option<String>>(event_id, ask).await {
+    match customers.ask_event::<Option<String>>(SaleId(event_id), ask).await {
         Ok(None) => Ok(()),
         Ok(Some(label)) => Err(status::bad_field("answers", answers::missing(&label).into_text())),
-        Err(_) => Err(status::failed(pb::FailureReason::NoLeader, 0)),
+        Err(_) => Err(status::no_leader()),
     }
 }
 
@@ -89,7 +89,7 @@ async fn questions(port: &Port, call: &Call, event_id: u64) -> Result<Vec<Questi
         Location::Remote(channel) => {
             let message = pb::GetOfferRequest { event_id, slot_day: Some(String::new()), ..Default::default() };
             let response = peer::forward(channel, message, reader, deadline).await?;
-            let offer = response.into_inner().offer.unwrap_or_default();
+            let offer = response.offer.unwrap_or_default();
             Ok(offer.questions.into_iter().map(read_question).collect())
         }
     }

@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use futures::future::try_join_all;
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
@@ -15,16 +16,14 @@ use onsale_domain::packages::baskets::EVENTS_MAX;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::basket_service_server::BasketService;
-use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::{sleep, timeout_at};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::call::Call;
 use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::reads::{self, Consistency, Location};
-use crate::sales::{Sales, id_or_key, parse_id};
+use crate::sales::{execute_command, id_or_key, parse_id};
 use crate::season::view::with_event_id;
 use crate::seat_maps::SeatMaps;
 use crate::{CallCategory, Partners, Port, contacts, offer, peer, references, status};
@@ -36,12 +35,12 @@ pub(crate) struct Baskets {
     seat_maps: SeatMaps,
 }
 
-#[tonic::async_trait]
-impl BasketService for Baskets {
-    async fn start_basket_payment(
+/// The rpcs of `BasketService`.
+impl Baskets {
+    pub async fn start_basket_payment(
         &self,
         mut request: Request<pb::StartBasketPaymentRequest>,
-    ) -> Result<Response<pb::StartBasketPaymentResponse>, Status> {
+    ) -> Result<pb::StartBasketPaymentResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let call = Call::new(&request);
@@ -50,29 +49,23 @@ impl BasketService for Baskets {
         let (basket, payments) = read_request(request.into_inner(), reader.partner)?;
         let started = timeout_at(deadline, self.start(&call, basket, payments, &cards)).await;
         let payment = Some(started.map_err(|_| status::unknown_outcome())??);
-        Ok(Response::new(pb::StartBasketPaymentResponse { payment }))
+        Ok(pb::StartBasketPaymentResponse { payment })
     }
 
-    async fn get_basket(
-        &self,
-        request: Request<pb::GetBasketRequest>,
-    ) -> Result<Response<pb::GetBasketResponse>, Status> {
+    pub async fn get_basket(&self, request: Request<pb::GetBasketRequest>) -> Result<pb::GetBasketResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let (event, order) = (SaleId(message.event_id), OrderId(parse_id("order_id", &message.order_id)?));
         match reads::find_replica(&self.port, reader, event, Consistency::Leader, deadline).await? {
-            Location::Remote(channel) => {
-                let response = peer::forward(channel, message, reader, deadline).await?;
-                Ok(Response::new(response.into_inner()))
-            }
+            Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await,
             Location::Local(replica) => {
-                reads::await_local(deadline, replica.read_barrier()).await?;
+                reads::prove_leadership(&replica, deadline).await?;
                 let read = replica.read(move |sale| {
                     let basket = sale.basket(order).filter(|it| it.partner == reader.partner)?;
                     Some(onsale_actors::codec::payment::basket(sale, basket))
                 });
                 let basket = reads::await_local(deadline, read).await?;
-                basket.map(Response::new).ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))
+                basket.ok_or_else(|| status::refused(Rejection::UnknownOrder))
             }
         }
     }
@@ -111,7 +104,7 @@ impl Baskets {
         for (payment, (code, amount)) in payments.iter().zip(gift_cards) {
             if *amount > 0 && !code.is_empty() {
                 let reserved = crate::gift_cards::reserve(&self.port, call, payment, code, Some(*amount));
-                Box::pin(reserved).await.map_err(|error| with_event_id(payment.event_id, error))?;
+                reserved.await.map_err(|error| with_event_id(payment.event_id, error))?;
             }
         }
         // The first event comes last, so that a payment starts only if every part can be sold.
@@ -122,7 +115,7 @@ impl Baskets {
             (_, None) => self.await_free_order(call, &payments[0]).await,
             (Some(AnswerDetail::Payment(payment)), Some(page)) => page.open(partners, *payment).await,
             // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
+            _ => Err(status::refused(Rejection::UnknownPayment)),
         }
     }
 
@@ -147,7 +140,7 @@ impl Baskets {
         let holds = Vec::from_iter(basket.parts.iter().map(|it| it.hold));
         let stored = contacts::store_for_payment(&self.port, &request, &prefix, payment, holds).await;
         stored.map_err(|error| with_event_id(event_id, error))?;
-        let request = call.new_request(EncryptedCommand {
+        let command = EncryptedCommand {
             event_id,
             key: Some(payment.idempotency_key.to_vec()),
             service: Service::PayBasket {
@@ -155,8 +148,8 @@ impl Baskets {
                 basket: Arc::clone(basket),
                 provider: ShortString::new(&payment.provider).unwrap_or_default(),
             },
-        });
-        let result = Sales::new(self.port.clone()).execute(request).await;
+        };
+        let result = execute_command(&self.port, call, command).await;
         Ok(result.map_err(|error| with_event_id(event_id, error))?.detail)
     }
 
@@ -165,8 +158,8 @@ impl Baskets {
         loop {
             let (event_id, order_id) = (first.event_id, first.order_id.clone());
             let request = call.new_request(pb::GetPaymentRequest { event_id, order_id });
-            let response = Payments::new(self.port.clone()).get_payment(request).await;
-            match response.map(|it| it.into_inner().payment.unwrap_or_default()) {
+            let response = Payments::new(self.port.clone()).get_payment(request).boxed().await;
+            match response.map(|it| it.payment.unwrap_or_default()) {
                 Ok(payment) if payment.state() != pb::PaymentState::Closing => return Ok(payment),
                 Err(error) if is_rejected_with(&error, Rejection::UnknownPayment) => {
                     return Ok(pb::Payment {

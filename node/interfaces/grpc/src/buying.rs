@@ -3,17 +3,19 @@
 //! Each step derives its idempotency key from the caller's, so a retry resumes where the first call stopped.
 
 use bytes::Bytes;
-use onsale_proto::channel::v1::sales_service_server::SalesService as _;
+use futures::FutureExt as _;
 use onsale_proto::channel::v1::{
-    BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest, ReleaseHoldRequest, Ticket,
+    BuyTicketsRequest, BuyTicketsResponse, ConfirmHoldRequest, GetTicketsRequest, ReleaseHoldRequest,
 };
 use sha2::{Digest as _, Sha256};
-use tonic::{Request, Response, Status};
-use tonic_types::StatusExt as _;
+use tonic::{Request, Status};
 
+use crate::call::Call;
 use crate::output::RENDER_MAX;
 use crate::sales::Sales;
-use crate::status;
+use crate::season::view::is_rejection;
+use crate::tickets::Tickets;
+use crate::{references, status};
 
 /// A step that follows the hold.
 #[derive(Clone, Copy)]
@@ -36,23 +38,28 @@ impl Step {
     }
 }
 
-/// Makes the purchase, and then calls `get_tickets` for the new order.
-pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
+impl Tickets {
+    pub async fn buy_tickets(&self, mut request: Request<BuyTicketsRequest>) -> Result<BuyTicketsResponse, Status> {
+        references::accept(&self.port, &mut request).await?;
+        buy(&self.sales, self, request).await
+    }
+}
+
+async fn buy(
     sales: &Sales,
+    tickets: &Tickets,
     request: Request<BuyTicketsRequest>,
-    get_tickets: impl FnOnce(Request<GetTicketsRequest>) -> T,
-) -> Result<Response<BuyTicketsResponse>, Status> {
-    let (metadata, extensions, message) = request.into_parts();
-    let BuyTicketsRequest { hold, payment_reference, draw } = message;
+) -> Result<BuyTicketsResponse, Status> {
+    let call = Call::new(&request);
+    let BuyTicketsRequest { hold, payment_reference, draw } = request.into_inner();
     let mut hold = hold.ok_or_else(|| status::bad_field("hold", "is missing"))?;
     if payment_reference.is_empty() {
         return Err(status::bad_field("payment_reference", "is missing"));
     }
     hold.tell_price = true;
     let (event_id, key) = (hold.event_id, hold.idempotency_key.clone());
-    let hold = Request::from_parts(metadata.clone(), extensions.clone(), hold);
     // This also validates the key, which `Step::key` relies on.
-    let hold = sales.place_hold(hold).await?.into_inner();
+    let hold = sales.place_hold(call.new_request(hold)).boxed().await?;
 
     let confirm = ConfirmHoldRequest {
         event_id,
@@ -62,18 +69,17 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
         payment_reference,
         ..Default::default()
     };
-    let confirm = Request::from_parts(metadata.clone(), extensions.clone(), confirm);
-    if let Err(error) = sales.confirm_hold(confirm).await {
-        if is_final(&error) {
+    if let Err(error) = sales.confirm_hold(call.new_request(confirm)).boxed().await {
+        // A retry would change nothing if the request itself was rejected.
+        if is_rejection(&error) || error.code() == tonic::Code::InvalidArgument {
             let release = ReleaseHoldRequest {
                 event_id,
                 idempotency_key: Step::Release.key(&key),
                 hold_id: hold.hold_id,
                 ..Default::default()
             };
-            let release = Request::from_parts(metadata, extensions, release);
             // If the release fails, the hold expires.
-            let _ = sales.release_hold(release).await;
+            let _ = sales.release_hold(call.new_request(release)).boxed().await;
         }
         return Err(error);
     }
@@ -86,20 +92,13 @@ pub async fn buy<T: Future<Output = Result<Vec<Ticket>, Status>>>(
         draw: draw && places as usize <= RENDER_MAX,
         places: Vec::new(),
     };
-    let tickets = get_tickets(Request::from_parts(metadata, extensions, order)).await;
-    Ok(Response::new(BuyTicketsResponse {
+    let tickets = tickets.get_tickets(call.new_request(order)).boxed().await;
+    Ok(BuyTicketsResponse {
         order_id: key,
         seats: hold.seats,
         price: hold.price,
         labels: hold.labels,
         // The purchase stands even if the tickets could not be read.
-        tickets: tickets.unwrap_or_default(),
-    }))
-}
-
-/// Returns whether the request itself was rejected, so that a retry would change nothing.
-fn is_final(error: &Status) -> bool {
-    // Only a sale's rejections carry the `retry` key, which advises what to change in a new request.
-    let info = error.get_details_error_info();
-    info.is_some_and(|info| info.metadata.contains_key("retry")) || error.code() == tonic::Code::InvalidArgument
+        tickets: tickets.map(|it| it.tickets).unwrap_or_default(),
+    })
 }

@@ -11,13 +11,12 @@ use onsale_engine::routing::EventEntry;
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::sellers::SellerRule;
 use onsale_engine::summary::SaleSummary;
-use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
 use onsale_proto::channel::v1::{
-    Event, GetEventRequest, GetEventResponse, GetFlagsRequest, GetFlagsResponse, GetOfferRequest, GetOfferResponse,
-    GetProfileRequest, GetProfileResponse, GetSeatMapRequest, GetSeatMapResponse, GetUploadRequest, GetUploadResponse,
-    ListEventsRequest, ListEventsResponse, SearchEventsRequest, SearchEventsResponse,
+    Event, GetEventRequest, GetEventResponse, GetOfferRequest, GetOfferResponse, GetSeatMapRequest, GetSeatMapResponse,
+    GetUploadRequest, GetUploadResponse, ListEventsRequest, ListEventsResponse, SearchEventsRequest,
+    SearchEventsResponse,
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 use xxhash_rust::xxh3::xxh3_128;
 
 use crate::reads::{self, Consistency, Location};
@@ -52,26 +51,17 @@ impl Catalogue {
     }
 }
 
-#[tonic::async_trait]
-impl CatalogueService for Catalogue {
-    async fn get_flags(&self, request: Request<GetFlagsRequest>) -> Result<Response<GetFlagsResponse>, Status> {
-        crate::feature_flags::get(&self.port, &request).map(Response::new)
+/// The rpcs of `CatalogueService`.
+impl Catalogue {
+    pub async fn get_offer(&self, request: Request<GetOfferRequest>) -> Result<GetOfferResponse, Status> {
+        crate::offer::get(&self.port, &self.seat_maps, request).await
     }
 
-    async fn get_offer(&self, request: Request<GetOfferRequest>) -> Result<Response<GetOfferResponse>, Status> {
-        crate::offer::get(&self.port, &self.seat_maps, request).await.map(Response::new)
+    pub async fn get_upload(&self, request: Request<GetUploadRequest>) -> Result<GetUploadResponse, Status> {
+        crate::profile::upload(&self.port, &request).await
     }
 
-    async fn get_profile(&self, request: Request<GetProfileRequest>) -> Result<Response<GetProfileResponse>, Status> {
-        crate::profile::get(&self.port, &request).map(Response::new)
-    }
-
-    async fn get_upload(&self, request: Request<GetUploadRequest>) -> Result<Response<GetUploadResponse>, Status> {
-        let upload = crate::profile::upload(&self.port, &request).await;
-        upload.map(Response::new)
-    }
-
-    async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<Response<ListEventsResponse>, Status> {
+    pub async fn list_events(&self, request: Request<ListEventsRequest>) -> Result<ListEventsResponse, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let ListEventsRequest { page_size, page_token, include_test_events } = request.into_inner();
         let shows_tests = self.shows_test_events(include_test_events);
@@ -113,16 +103,13 @@ impl CatalogueService for Catalogue {
             Some(last) if has_more => format!("{:x}", last.sale.0),
             _ => String::new(),
         };
-        Ok(Response::new(ListEventsResponse {
+        Ok(ListEventsResponse {
             events: entries.into_iter().map(catalogue::event_from_entry).collect(),
             next_page_token,
-        }))
+        })
     }
 
-    async fn search_events(
-        &self,
-        request: Request<SearchEventsRequest>,
-    ) -> Result<Response<SearchEventsResponse>, Status> {
+    pub async fn search_events(&self, request: Request<SearchEventsRequest>) -> Result<SearchEventsResponse, Status> {
         let (reader, _) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let viewer = Viewer {
             partner: Some(reader),
@@ -147,10 +134,10 @@ impl CatalogueService for Catalogue {
         let router = self.port.router().as_ref();
         let result = self.events.search(router, request.get_ref(), viewer, is_shown).await;
         let to_status = |InvalidField(field, reason)| status::bad_field(field, reason.into_text());
-        result.map(Response::new).map_err(to_status)
+        result.map_err(to_status)
     }
 
-    async fn get_event(&self, request: Request<GetEventRequest>) -> Result<Response<GetEventResponse>, Status> {
+    pub async fn get_event(&self, request: Request<GetEventRequest>) -> Result<GetEventResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
@@ -173,10 +160,10 @@ impl CatalogueService for Catalogue {
             Some(entry) => catalogue::full_event(entry, Some(summary)),
             None => summary.add_to(Event { event_id: sale.0, test_mode, ..Event::default() }),
         };
-        Ok(Response::new(GetEventResponse { event: Some(event) }))
+        Ok(GetEventResponse { event: Some(event) })
     }
 
-    async fn get_seat_map(&self, request: Request<GetSeatMapRequest>) -> Result<Response<GetSeatMapResponse>, Status> {
+    pub async fn get_seat_map(&self, request: Request<GetSeatMapRequest>) -> Result<GetSeatMapResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
@@ -185,20 +172,20 @@ impl CatalogueService for Catalogue {
             Location::Local(replica) => replica,
             Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
         };
-        let layout = reads::await_local(deadline, replica.layout()).await?;
+        let layout = reads::layout(&replica, deadline).await?;
         let hash = xxh3_128(&layout);
         let etag = format!("{hash:032x}");
         let start = page_start(&message, &etag)?;
         let mut response = GetSeatMapResponse { etag, ..GetSeatMapResponse::default() };
         if message.if_none_match == response.etag && message.page_token.is_empty() {
-            return Ok(Response::new(response));
+            return Ok(response);
         }
         let read_error = |error| status::internal(&format!("cannot read the event's seat map: {error}"));
         let unpacked = self.seat_maps.unpacked(hash, &layout);
         let unpacked = unpacked.map_err(|error| read_error(error.to_string()))?;
         if message.page_bytes == 0 {
             response.seat_map = Some(unpacked);
-            return Ok(Response::new(response));
+            return Ok(response);
         }
         let page = seat_map_page::page(&unpacked, start, message.page_bytes as usize);
         let (page, next) = page.ok_or_else(|| read_error("it is not a valid seat map".into()))?;
@@ -206,7 +193,7 @@ impl CatalogueService for Catalogue {
         if let Some(Start { section, row }) = next {
             response.next_page_token = format!("{}.{section}.{row}", response.etag);
         }
-        Ok(Response::new(response))
+        Ok(response)
     }
 }
 

@@ -6,8 +6,8 @@ use onsale_api::privacy::{Criterion, Field};
 use onsale_core::ids::SaleId;
 use onsale_domain::command::Service;
 use onsale_domain::customers::consents::Reach;
+use onsale_engine::customers::Customers;
 use onsale_engine::customers::marketing::{Record, read_withdrawal_token, withdrawal_token};
-use onsale_engine::customers::{Customers, Unavailable};
 use onsale_engine::privacy::MasterKeys;
 use onsale_engine::privacy_search::Findings;
 use onsale_engine::profile::Profile;
@@ -16,21 +16,17 @@ use tonic::{Request, Status};
 
 use crate::call::RequestHead;
 use crate::privacy::{self, SubjectCall};
+use crate::status::unavailable;
 use crate::{Port, status};
-
-fn unavailable(_: Unavailable) -> Status {
-    status::failed(pb::FailureReason::NoLeader, 0)
-}
 
 fn admit<'a>(port: &'a Port, request: &dyn RequestHead) -> Result<(SubjectCall<'a>, Arc<Customers>), Status> {
     let partners = port.partners()?;
-    let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
+    let call = SubjectCall::admit(partners, request)?;
     // A stale map would make a valid link look invalid.
     if !partners.router.is_ready() {
-        return Err(unavailable(Unavailable(0)));
+        return Err(status::no_leader());
     }
-    let customers = Customers::of(&*partners.router);
-    Ok((call, customers.ok_or_else(|| unavailable(Unavailable(0)))?))
+    Ok((call, Customers::of(&*partners.router).ok_or_else(status::no_leader)?))
 }
 
 fn master(call: &SubjectCall<'_>) -> Option<Arc<MasterKeys>> {
@@ -121,8 +117,7 @@ pub(crate) async fn list(
     port: &Port,
     request: Request<pb::ListConsentsRequest>,
 ) -> Result<pb::ListConsentsResponse, Status> {
-    let partners = port.partners()?;
-    let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
+    let call = SubjectCall::admit(port.partners()?, &request)?;
     let wanted = Criterion::Text(Field::Mail, request.into_inner().mail);
     let (search, mut findings) = (call.search(), Findings::default());
     search.add_marketing(&wanted, Reach::Never, &mut findings).await.map_err(privacy::search_error)?;

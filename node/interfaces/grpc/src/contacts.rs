@@ -1,5 +1,6 @@
 //! Encrypts the contact details that come with a payment, a gift or a waiting-room join, and builds their commands.
 
+use futures::FutureExt as _;
 use onsale_auth::Caller;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::rejection::Rejection;
@@ -15,7 +16,7 @@ use tonic::{Request, Status};
 
 use crate::call::Call;
 use crate::privacy::seal_person;
-use crate::sales::Sales;
+use crate::sales::execute_command;
 use crate::{Port, status};
 
 /// Stores the people that a payment names, if any. The payment starts afterwards, so it never exists without them.
@@ -34,7 +35,7 @@ pub(crate) async fn store_for_payment(
     checkout.group = payment.group_number;
     let call = Call::new(request).checking(payment.contact.as_deref(), &payment.provider);
     // Boxed, so that calls without a contact do not carry this future.
-    Box::pin(store(port, &call, payment.event_id, &checkout, other_holds)).await
+    store(port, &call, payment.event_id, &checkout, other_holds).boxed().await
 }
 
 pub(crate) async fn store(
@@ -73,7 +74,7 @@ pub(crate) async fn store(
     let is_verified = check != BuyerCheck::Unverified;
     let purchase = Purchase { order, hold, other_holds, partner, channel, is_verified };
     let excess = Box::pin(customers.find_excess(SaleId(event_id), &purchase, &contact.mail)).await;
-    let rejection = match excess.map_err(|_| status::failed(pb::FailureReason::NoLeader, 0))? {
+    let rejection = match excess.map_err(|_| status::no_leader())? {
         None => return Ok(()),
         // A typed address may be a stranger's, so it reveals no reason.
         Some(_) if !is_verified => Rejection::AddressUnverified,
@@ -81,13 +82,13 @@ pub(crate) async fn store(
         Some(Excess::Discounts(used_elsewhere)) => {
             if let Some((hold, inbox)) = buyer {
                 let service = Service::DropUsedDiscounts { hold, inbox, used_elsewhere };
-                let request = call.new_request(EncryptedCommand { event_id, key: None, service });
-                Sales::new(port.clone()).execute(request).await?;
+                let command = EncryptedCommand { event_id, key: None, service };
+                execute_command(port, call, command).await?;
             }
             Rejection::DiscountUsed
         }
     };
-    Err(status::rejected(rejection, 0))
+    Err(status::refused(rejection))
 }
 
 /// Sends a command that may check its buyer. If they have used up a discount, it is removed from their hold.
@@ -98,15 +99,14 @@ pub(crate) async fn check_out(
     buyer: Option<(HoldId, Inbox)>,
 ) -> Result<(), Status> {
     let event_id = command.event_id;
-    let sales = Sales::new(port.clone());
-    let send = |key, service| sales.execute(call.new_request(EncryptedCommand { event_id, key, service }));
-    let Err(refusal) = send(command.key, command.service).await else {
+    let Err(refusal) = execute_command(port, call, command).await else {
         return Ok(());
     };
     if is_rejected_with(&refusal, Rejection::DiscountUsed)
         && let Some((hold, inbox)) = buyer
     {
-        send(None, Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() }).await?;
+        let service = Service::DropUsedDiscounts { hold, inbox, used_elsewhere: Vec::new() };
+        execute_command(port, call, EncryptedCommand { event_id, key: None, service }).await?;
     }
     Err(refusal)
 }
@@ -130,13 +130,12 @@ pub(crate) async fn send_ticket(
         Some(person) => Some(seal_person(port, &call, event_id, person).await?),
         None => None,
     };
-    let request = call.new_request(EncryptedCommand {
+    let command = EncryptedCommand {
         event_id,
         key: Some(message.idempotency_key.to_vec()),
         service: Service::SendTicket { order, place, holder, recipient },
-    });
-    let result = Sales::new(port.clone()).execute(request).await?;
-    Ok(result.log_index)
+    };
+    Ok(execute_command(port, &call, command).await?.log_index)
 }
 
 /// Returns the command that stores a joining visitor's contact, if the request has one.
@@ -152,6 +151,6 @@ pub(crate) async fn visitor_command(
     let person = violations.notification_contact("contact", contact);
     violations.finish(()).map_err(status::bad_request)?;
     let (call, event_id) = (Call::new(request), message.event_id);
-    let contact = Box::pin(seal_person(port, &call, event_id, &person)).await?;
+    let contact = seal_person(port, &call, event_id, &person).await?;
     Ok(Some(EncryptedCommand { event_id, key: None, service: Service::DescribeVisitor { visitor, contact } }))
 }

@@ -19,11 +19,11 @@ fn admit<'a>(
     order_id: &[u8],
 ) -> Result<(SubjectCall<'a>, OrderId), Status> {
     let partners = port.partners()?;
-    let call = SubjectCall::new(partners, partners.admit(request)?, request)?;
+    let call = SubjectCall::admit(partners, request)?;
     let order = OrderId(parse_id("order_id", order_id)?);
     partners.check_visible(&call.caller, SaleId(event_id))?;
     if partners.router.event(SaleId(event_id)).is_none() {
-        return Err(status::failed(pb::FailureReason::UnknownEvent, 0));
+        return Err(status::unknown_event());
     }
     Ok((call, order))
 }
@@ -37,7 +37,7 @@ pub(crate) async fn get_invoices(
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
     let search = call.search().across_channels();
     let part = search.part(message.event_id, order).await.map_err(search_error)?;
-    part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    part.ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
     crate::invoices::get(port, message, order).await
 }
 
@@ -49,7 +49,7 @@ pub(crate) async fn get(
     let (call, order) = admit(port, &request, message.event_id, &message.order_id)?;
     let search = call.search().across_channels();
     let part = search.part(message.event_id, order).await.map_err(search_error)?;
-    let part = part.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+    let part = part.ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
     Ok(pb::GetContactResponse {
         contact: part.contact.map(|(_, person)| order_details::contact(person)),
         email_changes: part.state.email_changes,
@@ -69,7 +69,7 @@ pub(crate) async fn correct(
     let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
     let (by_staff, keeps_codes) = (false, false);
     let commands = purchase.corrections(&person, by_staff, keeps_codes);
-    send_in_order(&call, commands.map_err(|reason| status::rejected(reason, 0))?).await?;
+    send_in_order(&call, commands.map_err(status::refused)?).await?;
     Ok(pb::CorrectContactResponse {})
 }
 
@@ -82,7 +82,7 @@ pub(crate) async fn disown(
     let search = call.search().across_channels();
     let purchase = search.purchase(message.event_id, order).await.map_err(search_error)?;
     if !purchase.has_address(&message.mail) {
-        return Err(status::rejected(Rejection::UnknownOrder, 0));
+        return Err(status::refused(Rejection::UnknownOrder));
     }
     send_in_order(&call, purchase.reports(!message.is_withdrawn)).await?;
     Ok(pb::DisownOrderResponse {})

@@ -3,7 +3,6 @@
 use std::time::Duration;
 
 use hyper::header::HeaderName;
-use onsale_proto::channel::v1::FailureReason;
 use tokio::time::Instant;
 use tonic::Status;
 use tonic::metadata::MetadataMap;
@@ -40,7 +39,7 @@ pub(crate) fn for_call(metadata: &MetadataMap, limit: Duration) -> Result<Instan
         None => limit,
     };
     if timeout < Duration::from_millis(1) {
-        return Err(status::failed(FailureReason::DeadlinePassed, 0));
+        return Err(status::deadline_passed());
     }
     Ok(Instant::now() + timeout)
 }

@@ -68,9 +68,9 @@ pub fn prefix(length: usize) -> [u8; PREFIX_BYTES] {
 }
 
 /// Encodes a service's result as an HTTP response.
-pub fn respond<M: Message>(result: Result<tonic::Response<M>, Status>) -> Response<Body> {
-    let (metadata, message, _) = match result {
-        Ok(response) => response.into_parts(),
+pub fn respond<M: Message>(result: Result<M, Status>) -> Response<Body> {
+    let message = match result {
+        Ok(message) => message,
         Err(status) => return status.into_http(),
     };
     let length = message.encoded_len();
@@ -78,7 +78,6 @@ pub fn respond<M: Message>(result: Result<tonic::Response<M>, Status>) -> Respon
     bytes.extend_from_slice(&prefix(length));
     message.encode(&mut bytes).expect("a vector grows");
     let mut response = Response::new(Body::new(Reply::Message(bytes.into())));
-    *response.headers_mut() = metadata.into_headers();
     response.headers_mut().insert(CONTENT_TYPE, tonic::metadata::GRPC_CONTENT_TYPE);
     response
 }
@@ -126,7 +125,7 @@ mod tests {
     #[tokio::test]
     async fn whole_message_is_decoded_and_encoded() {
         let number = read::<u32, _>(request(&[SEVEN]), 2).await.unwrap().into_inner();
-        let response = respond(Ok(tonic::Response::new(number)));
+        let response = respond(Ok(number));
         let body = response.into_body().collect().await.unwrap();
         assert_eq!(body.trailers().unwrap()["grpc-status"], "0");
         assert_eq!(body.to_bytes(), SEVEN);

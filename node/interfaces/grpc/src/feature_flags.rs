@@ -3,7 +3,7 @@
 use onsale_core::ids::SaleId;
 use onsale_engine::feature_flags::Buyer;
 use onsale_engine::input::Violations;
-use onsale_proto::channel::v1::{FailureReason, Flag, GetFlagsRequest, GetFlagsResponse};
+use onsale_proto::channel::v1::{Flag, GetFlagsRequest, GetFlagsResponse};
 use tonic::{Request, Status};
 
 use crate::{Port, status};
@@ -17,7 +17,7 @@ pub fn get(port: &Port, request: &Request<GetFlagsRequest>) -> Result<GetFlagsRe
     let event = SaleId(message.event_id);
     partners.check_visible(&caller, event)?;
     if partners.router.event(event).is_none() {
-        return Err(status::failed(FailureReason::UnknownEvent, 0));
+        return Err(status::unknown_event());
     }
     let buyer = Buyer { event, partner: caller.partner, channel: caller.channel, key };
     // `feature_flags` are the feature flags, and a flag's `put` holds the settings that the operator gave it.

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use onsale_api::prices::price_message;
 use onsale_api::voucher;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
@@ -16,7 +17,7 @@ use onsale_proto::channel::v1 as pb;
 use tonic::Status;
 
 use crate::call::Call;
-use crate::sales::{Sales, id_or_key, parse_id};
+use crate::sales::{execute_command, id_or_key, parse_id};
 use crate::{Port, status};
 
 const LOOKUP_TIMEOUT: Duration = Duration::from_secs(2);
@@ -57,7 +58,7 @@ pub(crate) fn quote(
     };
     if let Some(hold) = hold {
         let credit = sale.quote_gift_card(hold, reader.partner, response.voucher_balance);
-        response.credit = credit.map_err(|reason| status::rejected(reason, 0))?;
+        response.credit = credit.map_err(status::refused)?;
         response.price = sale.price_of_hold(hold).map(|it| price_message(&it, reader.channel));
         response.due = response.price.as_ref().map_or(0, |it| it.total) - response.credit;
     }
@@ -65,27 +66,29 @@ pub(crate) fn quote(
 }
 
 /// Reserves `amount` for a payment. Without an amount, it reserves as much as it can, if the code is a gift card.
-pub(crate) async fn reserve(
-    port: &Port,
-    call: &Call,
-    payment: &pb::StartPaymentRequest,
-    code: &str,
+pub(crate) fn reserve<'a>(
+    port: &'a Port,
+    call: &'a Call,
+    payment: &'a pb::StartPaymentRequest,
+    code: &'a str,
     amount: Option<i64>,
-) -> Result<(), Status> {
-    let order = id_or_key(payment.order_id.clone(), payment.idempotency_key.clone());
-    // The call that follows reports invalid IDs under their own field names.
-    let (Ok(hold), Ok(order)) = (parse_id("hold_id", &payment.hold_id), parse_id("order_id", &order)) else {
-        return Ok(());
-    };
-    let (event, hold, order) = (SaleId(payment.event_id), HoldId(hold), OrderId(order));
-    let Some((organiser, card)) = find(port, event, code).await else {
-        return amount.map_or(Ok(()), |_| Err(status::rejected(Rejection::UnknownVoucher, 0)));
-    };
-    let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
-    let request = call.new_request(EncryptedCommand {
-        event_id: event.0,
-        key: None,
-        service: Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max },
-    });
-    Sales::new(port.clone()).execute(request).await.map(drop)
+) -> BoxFuture<'a, Result<(), Status>> {
+    Box::pin(async move {
+        let order = id_or_key(payment.order_id.clone(), payment.idempotency_key.clone());
+        // The call that follows reports invalid IDs under their own field names.
+        let (Ok(hold), Ok(order)) = (parse_id("hold_id", &payment.hold_id), parse_id("order_id", &order)) else {
+            return Ok(());
+        };
+        let (event, hold, order) = (SaleId(payment.event_id), HoldId(hold), OrderId(order));
+        let Some((organiser, card)) = find(port, event, code).await else {
+            return amount.map_or(Ok(()), |_| Err(status::refused(Rejection::UnknownVoucher)));
+        };
+        let amount_max = amount.unwrap_or_else(|| card.available_to(event, Some(hold)));
+        let command = EncryptedCommand {
+            event_id: event.0,
+            key: None,
+            service: Service::ReserveGiftCard { hold, order, organiser, card: card.key, amount_max },
+        };
+        execute_command(port, call, command).await.map(drop)
+    })
 }

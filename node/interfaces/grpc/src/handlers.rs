@@ -17,7 +17,7 @@ use crate::codec::{Codec, Outgoing, Received};
 use crate::metrics::Method;
 
 pub(crate) type ResponseFuture = BoxFuture<'static, Result<hyper::Response<Body>, Infallible>>;
-type Reply<'a, T> = BoxFuture<'a, Result<Response<T>, Status>>;
+type Reply<'a, T> = BoxFuture<'a, Result<T, Status>>;
 type Messages<M> = BoxStream<'static, Result<M, Status>>;
 type Responses = Either<stream::Iter<std::iter::Once<Result<Outgoing, Status>>>, Messages<Outgoing>>;
 
@@ -41,7 +41,7 @@ pub(crate) struct Handlers {
 #[derive(Clone)]
 struct Handler {
     codec: Codec,
-    call: Arc<dyn Fn(Request<Received>) -> Reply<'static, Responses> + Send + Sync>,
+    call: Arc<dyn Fn(Request<Received>) -> Reply<'static, Response<Responses>> + Send + Sync>,
 }
 
 impl Handlers {
@@ -57,9 +57,11 @@ impl Handlers {
         respond: fn(T) -> Responses,
     ) {
         let service = Arc::clone(service);
-        let call = move |request: Request<Received>| -> Reply<'static, Responses> {
+        let call = move |request: Request<Received>| -> Reply<'static, Response<Responses>> {
             let service = Arc::clone(&service);
-            Box::pin(async move { Ok(method(&service, request.map(Received::downcast)).await?.map(respond)) })
+            Box::pin(
+                async move { method(&service, request.map(Received::downcast)).await.map(respond).map(Response::new) },
+            )
         };
         self.handlers[M::METHOD] = Some(Handler { codec: Codec::decoding::<M>(), call: Arc::new(call) });
     }
@@ -85,7 +87,7 @@ impl Handlers {
 impl ServerStreamingService<Received> for Handler {
     type Response = Outgoing;
     type ResponseStream = Responses;
-    type Future = Reply<'static, Responses>;
+    type Future = Reply<'static, Response<Responses>>;
 
     fn call(&mut self, request: Request<Received>) -> Self::Future {
         (self.call)(request)

@@ -17,7 +17,7 @@ use onsale_engine::performance::Performance;
 use onsale_engine::slots::{Date, sections_for_day};
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::SectionKind;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::reads::{self, Consistency, Location};
 use crate::{CallCategory, Port, output, peer, status};
@@ -26,7 +26,7 @@ pub(crate) async fn get(
     port: &Port,
     names: &onsale_engine::seat_names::SeatNames,
     request: Request<pb::GetInventoryRequest>,
-) -> Result<Response<pb::GetInventoryResponse>, Status> {
+) -> Result<pb::GetInventoryResponse, Status> {
     let (reader, deadline) = reads::admit(port, CallCategory::Selling, &request)?;
     let message = request.into_inner();
     let mut violations = Violations::default();
@@ -44,10 +44,10 @@ pub(crate) async fn get(
         offers(sale, listed.as_deref(), reader.channel, &options, now_ms)
     });
     let result = reads::await_local(deadline, read).await?;
-    let mut response = result.map_err(|reason| status::rejected(reason, 0))?;
+    let mut response = result.map_err(status::refused)?;
     let is_repeated = |it: &pb::SectionOffer| it.starts_ms > 0 || it.kind() == SectionKind::Leg;
     if response.sections.iter().any(is_repeated) {
-        let layout = reads::await_local(deadline, replica.layout()).await?;
+        let layout = reads::layout(&replica, deadline).await?;
         let unreadable = |_| status::internal("cannot read the event's seat map");
         let map = names.map(&layout).map_err(unreadable)?;
         for offer in response.sections.iter_mut().filter(|it| is_repeated(it)) {
@@ -56,7 +56,7 @@ pub(crate) async fn get(
             offer.product_name = name.unwrap_or_default().to_owned();
         }
     }
-    Ok(Response::new(response))
+    Ok(response)
 }
 
 /// The `slot_day` of a request.

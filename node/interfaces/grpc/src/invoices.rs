@@ -23,11 +23,10 @@ pub(crate) async fn get(
     order: OrderId,
 ) -> Result<pb::GetInvoicesResponse, Status> {
     let partners = port.partners()?;
-    let unavailable = || status::failed(pb::FailureReason::NoLeader, 0);
-    let customers = Customers::of(&*partners.router).ok_or_else(unavailable)?;
+    let customers = Customers::of(&*partners.router).ok_or_else(status::no_leader)?;
     let found = customers.invoices_of(SaleId(request.event_id), vec![order], request.replaces_receipt).await;
     let mut response = pb::GetInvoicesResponse::default();
-    let Some((actor, records)) = found.map_err(|_| unavailable())?.pop() else {
+    let Some((actor, records)) = found.map_err(status::unavailable)?.pop() else {
         return Ok(response);
     };
     let decryptor = Decryptor::unmasked(partners.router.master_file(), actor.0);
@@ -38,12 +37,12 @@ pub(crate) async fn get(
     for (index, (record, is_known)) in records.into_iter().enumerate() {
         let mut invoice = filed(&record.document, &documents, None);
         if (is_known || Some(index) < last_advance) && record.customer.is_some() {
-            let person = decryptor.decrypt(record.customer.as_ref()).map_err(|reason| status::rejected(reason, 0))?;
+            let person = decryptor.decrypt(record.customer.as_ref()).map_err(status::refused)?;
             invoice.customer = Some(customer(person.clone()));
             if request.pdf_of as usize == index + 1 {
                 let notifier = partners.config.notifier.clone();
                 let pdf = tokio::task::spawn_blocking(move || notifier.print_invoice(&record, &person));
-                response.pdf = pdf.await.ok().flatten().ok_or_else(unavailable)?.into();
+                response.pdf = pdf.await.ok().flatten().ok_or_else(status::no_leader)?.into();
             }
         }
         response.invoices.push(invoice);
@@ -72,8 +71,7 @@ pub(crate) fn issued(sale: &Sale, event_id: u64, order: OrderId, history: Option
         } else {
             let source = Source::Issued { index: index as u32, at_ms: invoice.at_ms };
             let draft = (documents.len()..).zip(&drafts).find(|(_, it)| it.source == source);
-            let id =
-                draft.map(|(earlier, it)| document_id((event_id, order), earlier, it, history.unwrap_or_default()));
+            let id = draft.map(|(earlier, it)| document_id(event_id, order, earlier, it, history.unwrap_or_default()));
             pb::Invoice {
                 id: id.unwrap_or_default(),
                 is_credit_note: invoice.is_credit_note(),

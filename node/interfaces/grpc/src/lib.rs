@@ -198,11 +198,7 @@ impl Partners {
         // The organiser to which the caller is restricted. The default is unrestricted.
         let scope = caller.organiser_scope();
         let is_visible = || self.router.event(sale).is_some_and(|event| scope.can_access(&event.organiser));
-        if scope == OrganiserScope::default() || is_visible() {
-            Ok(())
-        } else {
-            Err(status::failed(FailureReason::UnknownEvent, 0))
-        }
+        if scope == OrganiserScope::default() || is_visible() { Ok(()) } else { Err(status::unknown_event()) }
     }
 
     /// Like `admit`, for a reporting call. These have their own rate limit, and are refused first when the node is

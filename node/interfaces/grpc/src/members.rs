@@ -4,13 +4,14 @@ use onsale_core::ids::{HoldId, SaleId};
 use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::promotions::memberships::{Card, Term};
-use onsale_engine::customers::{Customers, Unavailable, address_key};
+use onsale_engine::customers::{Customers, address_key};
 use onsale_engine::shops::is_own_shop;
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
 
 use crate::privacy::SubjectCall;
 use crate::sales::parse_id;
+use crate::status::unavailable;
 use crate::{Port, status};
 
 pub(crate) async fn check(
@@ -18,14 +19,14 @@ pub(crate) async fn check(
     request: Request<pb::CheckMemberRequest>,
 ) -> Result<pb::CheckMemberResponse, Status> {
     let partners = port.partners()?;
-    let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
+    let call = SubjectCall::admit(partners, &request)?;
     let (message, router) = (request.into_inner(), &*partners.router);
     let event = SaleId(message.event_id);
     partners.check_visible(&call.caller, event)?;
-    let entry = router.event(event).ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
+    let entry = router.event(event).ok_or_else(status::unknown_event)?;
     let has_hold = message.attach || !message.hold_id.is_empty();
     let hold = has_hold.then(|| parse_id("hold_id", &message.hold_id).map(HoldId)).transpose()?;
-    let customers = Customers::of(router).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
+    let customers = Customers::of(router).ok_or_else(status::no_leader)?;
 
     // Other partners must not learn who is a member. They vouch for their buyers with `PlaceHold.member`.
     let master = router.master_file().open().ok().filter(|_| is_own_shop(router.cluster(), call.caller.partner));
@@ -55,10 +56,6 @@ pub(crate) async fn check(
         call.send(vec![(event.0, Service::AttachMember { hold, member })]).await?;
     }
     Ok(response)
-}
-
-fn unavailable(_: Unavailable) -> Status {
-    status::failed(pb::FailureReason::NoLeader, 0)
 }
 
 pub(crate) fn terms(sale: &Sale) -> Option<pb::MembershipTerms> {

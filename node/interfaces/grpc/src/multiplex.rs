@@ -191,7 +191,7 @@ impl Calls {
             request = request.header(&deadline::TIMEOUT, format!("{}m", call.timeout_ms.min(99_999_999)));
         }
         let frame = Bytes::from([&prefix(call.request.len())[..], &call.request[..]].concat());
-        request.body(Body::new(Full::new(frame))).map_err(|error| status::internal(&error.to_string()))
+        request.body(Body::new(Full::new(frame))).map_err(status::internal_error)
     }
 
     fn finish(&mut self, call: Finished) {

@@ -46,14 +46,14 @@ pub(crate) async fn get(
     let message = request.into_inner();
     let event_id = message.event_id;
     let again = message.with_calendar_id.then(|| message.clone());
-    let response = read(port, seat_maps, message, (reader, Consistency::Any), deadline).await?;
+    let response = read(port, seat_maps, message, reader, Consistency::Any, deadline).await?;
     // The ID is derived from the ticket secret, which an event gets when it is first needed. An archived event that was
     // not loaded has no categories.
     let lacks_id = |it: &pb::SaleOffer| it.calendar_id.is_empty() && !it.categories.is_empty();
     if let Some(message) = again.filter(|_| response.offer.as_ref().is_some_and(lacks_id)) {
         let tickets = crate::tickets::Tickets::new(port.clone());
         if Box::pin(tickets.make_secret(event_id, deadline)).await.is_ok() {
-            return Box::pin(read(port, seat_maps, message, (reader, Consistency::Leader), deadline)).await;
+            return Box::pin(read(port, seat_maps, message, reader, Consistency::Leader, deadline)).await;
         }
     }
     Ok(response)
@@ -63,7 +63,8 @@ async fn read(
     port: &Port,
     seat_maps: &SeatMaps,
     mut message: pb::GetOfferRequest,
-    (reader, consistency): (ReaderIdentity, Consistency),
+    reader: ReaderIdentity,
+    consistency: Consistency,
     deadline: tokio::time::Instant,
 ) -> Result<pb::GetOfferResponse, Status> {
     let with_calendar_id = message.with_calendar_id;
@@ -72,8 +73,7 @@ async fn read(
     let location = reads::find_offer(port, reader, id, consistency, deadline).await?;
     let (event, mut offer) = match location {
         Location::Remote(channel) => {
-            let response = peer::forward(channel, message, reader, deadline).await?;
-            let pb::GetOfferResponse { event, offer, .. } = response.into_inner();
+            let pb::GetOfferResponse { event, offer, .. } = peer::forward(channel, message, reader, deadline).await?;
             (event.unwrap_or_default(), offer.unwrap_or_default())
         }
         Location::Local(replica) => {
@@ -97,7 +97,7 @@ async fn read(
             let (summary, parts) = reads::await_local(deadline, read).await?;
             let offer = if let Some((tickets, mut offer, listed)) = parts {
                 add_tickets(&mut offer, &tickets.for_member(member));
-                let layout = reads::await_local(deadline, replica.layout()).await?;
+                let layout = reads::layout(&replica, deadline).await?;
                 let names = if let Some(listed) = &listed {
                     keep_sections(&mut offer, listed);
                     seat_maps.decoded.map(&layout).ok().map(|map| names_of(&map, listed))
@@ -113,7 +113,7 @@ async fn read(
                 pb::SaleOffer { currency, decimals, ..pb::SaleOffer::default() }
             };
             let entry = port.router().event(id);
-            let entry = entry.ok_or_else(|| status::failed(pb::FailureReason::UnknownEvent, 0))?;
+            let entry = entry.ok_or_else(status::unknown_event)?;
             (catalogue::full_event(entry, Some(summary)), offer)
         }
     };

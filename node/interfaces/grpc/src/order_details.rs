@@ -49,7 +49,7 @@ pub(crate) async fn get(
     let sale = SaleId(event_id);
     let location = reads::find_replica(port, reader, sale, Consistency::Leader, deadline).await?;
     let mut details = match location {
-        Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await?.into_inner(),
+        Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await?,
         Location::Local(replica) => {
             let is_own_shop = is_own_shop(port.router().cluster(), reader.partner);
             let history = port.router().cluster().and_then(|it| it.history());
@@ -65,7 +65,7 @@ pub(crate) async fn get(
             });
             let encrypted = reads::await_local(deadline, linearizable(&replica, read)).await?;
             let decryptor = Decryptor::unmasked(port.router().master_file(), event_id);
-            encrypted.and_then(|it| it.decrypt(&decryptor)).map_err(|reason| status::rejected(reason, 0))?
+            encrypted.and_then(|it| it.decrypt(&decryptor)).map_err(status::refused)?
         }
     };
     details.has_date_exchanges = true;
@@ -117,9 +117,10 @@ impl EncryptedDetails {
             let allowed = at_ms.map(|at_ms| sale.ticket_actions(ticket, partner, at_ms));
             let allowed: TicketActions = allowed.unwrap_or_default();
             let gift = sale.gift(ticket.number).map(|gift| {
-                let named = (id, ticket.number.place, gift.id);
-                let can_end =
-                    |by_giver| at_ms.is_some_and(|at_ms| sale.check_end_gift(partner, named, by_giver, at_ms).is_ok());
+                let place = ticket.number.place;
+                let can_end = |by_giver| {
+                    at_ms.is_some_and(|at_ms| sale.check_end_gift(partner, id, place, gift.id, by_giver, at_ms).is_ok())
+                };
                 pb::Gift {
                     id: gift.id,
                     is_pending: gift.is_pending,

@@ -9,9 +9,10 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use futures::future::join_all;
+use onsale_api::sets::set_of;
 use onsale_core::rejection::Rejection;
 use onsale_domain::orders::vault::Origin;
-use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Search};
+use onsale_engine::privacy_search::{CONCURRENT_EVENTS, Entry, Findings, Requester, Search};
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_proto::channel::v1 as pb;
 use tonic::{Request, Status};
@@ -25,9 +26,7 @@ pub(crate) async fn list(
     port: &Port,
     request: Request<pb::ListOrdersRequest>,
 ) -> Result<pb::ListOrdersResponse, Status> {
-    let partners = port.partners()?;
-    let caller = partners.admit(&request)?;
-    let call = privacy::SubjectCall::new(partners, caller, &request)?;
+    let call = privacy::SubjectCall::admit(port.partners()?, &request)?;
     let (reader, deadline) = (ReaderIdentity::of(&call.caller), call.deadline);
     let person = request.get_ref().person.as_ref();
     let query = privacy::parse_query(person, reader.partner)?;
@@ -35,7 +34,7 @@ pub(crate) async fn list(
         let search = call.search().across_channels();
         let mut findings = search.of_buyer(mail).await.map_err(privacy::search_error)?;
         // A buyer's own tickets must open even while the organiser's customers are unavailable.
-        let merged = search.add_merged(mail, false, &mut findings);
+        let merged = search.add_merged(mail, Requester::Partner, &mut findings);
         _ = tokio::time::timeout(MERGED_TIMEOUT, merged).await;
         let awaited = awaited_orders(&search, &findings).await?;
         (findings, awaited)
@@ -44,7 +43,7 @@ pub(crate) async fn list(
     };
     privacy::check_unambiguous(&findings)?;
 
-    let entries: BTreeSet<String> = findings.entries().map(Entry::id).collect();
+    let entries = set_of(findings.entries().map(Entry::id));
     let mut pending = first_orders(findings.entries().collect());
     let (mut examined, mut orders) = (BTreeSet::new(), Vec::new());
     // Read the pending orders in concurrent batches, each order once. The successors of an exchanged order join the

@@ -8,13 +8,11 @@ use onsale_actors::codec::payment;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
-use onsale_proto::channel::v1::payments_service_server::PaymentsService;
 use onsale_proto::channel::v1::{
-    AbandonPaymentRequest, AbandonPaymentResponse, FinishTestPaymentRequest, FinishTestPaymentResponse,
     GetPaymentRequest, GetPaymentResponse, Payment, StartPaymentRequest, StartPaymentResponse,
 };
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::payment_page::Page;
 use crate::reads::{self, Consistency, Location};
@@ -46,7 +44,7 @@ impl Payments {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let response = peer::forward(channel, message, reader, deadline).await?;
-                return Ok(response.into_inner().payment.unwrap_or_default());
+                return Ok(response.payment.unwrap_or_default());
             }
         };
         let read = async {
@@ -55,16 +53,16 @@ impl Payments {
             read.await
         };
         let result = reads::await_local(deadline, read).await?;
-        result.map_err(|reason| status::rejected(reason, 0))
+        result.map_err(status::refused)
     }
 }
 
-#[tonic::async_trait]
-impl PaymentsService for Payments {
-    async fn start_payment(
+/// The rpcs of `PaymentsService`.
+impl Payments {
+    pub async fn start_payment(
         &self,
         mut request: Request<StartPaymentRequest>,
-    ) -> Result<Response<StartPaymentResponse>, Status> {
+    ) -> Result<StartPaymentResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let partners = self.port.partners()?;
         let may_be_free = request.get_ref().provider.is_empty();
@@ -84,37 +82,21 @@ impl PaymentsService for Payments {
             _ => refusal,
         })?;
         match result.detail {
-            Some(AnswerDetail::Payment(payment)) => Ok(Response::new(StartPaymentResponse {
+            Some(AnswerDetail::Payment(payment)) => Ok(StartPaymentResponse {
                 payment: Some(match page {
                     Ok(page) => page.open(partners, *payment).await?,
                     Err(_) => *payment,
                 }),
                 log_index: result.log_index,
-            })),
+            }),
             // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
+            _ => Err(status::refused(Rejection::UnknownPayment)),
         }
     }
 
-    async fn abandon_payment(
-        &self,
-        request: Request<AbandonPaymentRequest>,
-    ) -> Result<Response<AbandonPaymentResponse>, Status> {
-        let payment = Some(self.abandon(request).await?);
-        Ok(Response::new(AbandonPaymentResponse { payment }))
-    }
-
-    async fn finish_test_payment(
-        &self,
-        request: Request<FinishTestPaymentRequest>,
-    ) -> Result<Response<FinishTestPaymentResponse>, Status> {
-        let payment = Some(self.finish_in_sandbox(request).await?);
-        Ok(Response::new(FinishTestPaymentResponse { payment }))
-    }
-
-    async fn get_payment(&self, request: Request<GetPaymentRequest>) -> Result<Response<GetPaymentResponse>, Status> {
+    pub async fn get_payment(&self, request: Request<GetPaymentRequest>) -> Result<GetPaymentResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let payment = self.read(request.into_inner(), reader, deadline).await?;
-        Ok(Response::new(GetPaymentResponse { payment: Some(payment) }))
+        Ok(GetPaymentResponse { payment: Some(payment) })
     }
 }

@@ -23,10 +23,10 @@ pub(crate) async fn forward<M: Rpc>(
     message: M,
     reader: ReaderIdentity,
     deadline: Instant,
-) -> Result<Response<M::Response>, Status> {
+) -> Result<M::Response, Status> {
     let request = peer_request(Outgoing::new(message), reader, Some(deadline));
     let response = send(channel, M::METHOD, Codec::decoding::<M::Response>(), request);
-    Ok(await_peer(deadline, response).await?.map(Received::downcast))
+    Ok(await_peer(deadline, response).await?.into_inner().downcast())
 }
 
 /// Sends a prepared request. Unlike `forward`, it has no deadline of its own, and returns errors unchanged.

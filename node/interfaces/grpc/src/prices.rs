@@ -10,12 +10,11 @@ use onsale_domain::event::QuoteQuery;
 use onsale_engine::input::{Violations, read_buyer, read_trip, read_types};
 use onsale_engine::offer::Offer;
 use onsale_engine::shared_codes;
-use onsale_proto::channel::v1::prices_service_server::PricesService;
 use onsale_proto::channel::v1::{
     CategoryPrices, Fee, GetPriceListRequest, GetPriceListResponse, QuoteTicketsRequest, QuoteTicketsResponse,
     SkippedRule, TicketType, TypePrice,
 };
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::reads::{self, Consistency, Location};
 use crate::{CallCategory, Port, peer, status};
@@ -23,12 +22,9 @@ use crate::{CallCategory, Port, peer, status};
 #[derive(Clone)]
 pub struct Prices(pub(crate) Port);
 
-#[tonic::async_trait]
-impl PricesService for Prices {
-    async fn get_price_list(
-        &self,
-        request: Request<GetPriceListRequest>,
-    ) -> Result<Response<GetPriceListResponse>, Status> {
+/// The rpcs of `PricesService`.
+impl Prices {
+    pub async fn get_price_list(&self, request: Request<GetPriceListRequest>) -> Result<GetPriceListResponse, Status> {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let sale = SaleId(message.event_id);
@@ -39,7 +35,7 @@ impl PricesService for Prices {
         let read =
             replica.read_now(move |sale, now_ms| (sale.price_list(), Offer::of(sale, None, reader.channel, now_ms)));
         let (price_list, offer) = reads::await_local(deadline, read).await?;
-        let (version, price_list) = price_list.ok_or_else(|| status::rejected(Rejection::NoPrices, 0))?;
+        let (version, price_list) = price_list.ok_or_else(|| status::refused(Rejection::NoPrices))?;
         let mut list = list_message(version, &price_list, reader.channel);
         // Add the all-in price, which includes fees, to each base price that is on offer.
         for (listed, offered) in list.categories.iter_mut().zip(offer.categories()) {
@@ -49,13 +45,10 @@ impl PricesService for Prices {
                 price.all_in = all_in.map(|it| it.total);
             }
         }
-        Ok(Response::new(list))
+        Ok(list)
     }
 
-    async fn quote_tickets(
-        &self,
-        request: Request<QuoteTicketsRequest>,
-    ) -> Result<Response<QuoteTicketsResponse>, Status> {
+    pub async fn quote_tickets(&self, request: Request<QuoteTicketsRequest>) -> Result<QuoteTicketsResponse, Status> {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let QuoteInput { spots, options, buyer } = parse_quote(&message).map_err(status::bad_request)?;
@@ -88,7 +81,7 @@ impl PricesService for Prices {
             let left = shared_codes::allowances(self.0.router().as_ref(), std::mem::take(queries)).await;
             quote = reads::await_local(deadline, quote_within(left)).await?;
         }
-        let (_, priced, skipped) = quote.map_err(|reason| status::rejected(reason, 0))?;
+        let (_, priced, skipped) = quote.map_err(status::refused)?;
         // `limits` are the price list's rules.
         let rules = &priced.price_list.list.limits;
         let skipped = skipped.into_iter().map(|(rule, reason)| {
@@ -100,10 +93,7 @@ impl PricesService for Prices {
                 reason: skip_reason(reason).into(),
             }
         });
-        Ok(Response::new(QuoteTicketsResponse {
-            price: Some(price_message(&priced, channel)),
-            skipped: skipped.collect(),
-        }))
+        Ok(QuoteTicketsResponse { price: Some(price_message(&priced, channel)), skipped: skipped.collect() })
     }
 }
 

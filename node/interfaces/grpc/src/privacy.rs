@@ -4,8 +4,8 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
-use onsale_actors::codec::record;
 use onsale_api::privacy::{Criterion, Field, Person, receipt};
 use onsale_auth::Caller;
 use onsale_core::ids::{IdempotencyKey, PartnerId, SaleId};
@@ -13,9 +13,8 @@ use onsale_domain::command::Service;
 use onsale_domain::customers::consents::Reach;
 use onsale_domain::orders::vault::{Envelope, Origin, VaultEntry};
 use onsale_engine::input::{HasPersonalData, Violations, WithEnvelope};
-use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Search, SearchFailure};
+use onsale_engine::privacy_search::{self, CONCURRENT_EVENTS, Findings, Requester, Search, SearchFailure};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::FailureReason;
 use onsale_proto::channel::v1::person::KnownBy;
 use tokio::time::Instant;
 use tonic::{Request, Status};
@@ -26,8 +25,8 @@ use crate::{Partners, Port, deadline, status, unary};
 
 pub(crate) fn search_error(failure: SearchFailure) -> Status {
     match failure {
-        SearchFailure::Rejected(reason) => status::rejected(reason, 0),
-        SearchFailure::Unread(_) | SearchFailure::NotReady => status::failed(FailureReason::NoLeader, 0),
+        SearchFailure::Rejected(reason) => status::refused(reason),
+        SearchFailure::Unread(_) | SearchFailure::NotReady => status::no_leader(),
     }
 }
 
@@ -48,18 +47,20 @@ pub(crate) async fn seal<M: HasPersonalData + Sync>(
 }
 
 /// Encrypts a person for an event that the caller can see.
-pub(crate) async fn seal_person(
-    port: &Port,
-    call: &Call,
+pub(crate) fn seal_person<'a>(
+    port: &'a Port,
+    call: &'a Call,
     event_id: u64,
-    person: &Person,
-) -> Result<Arc<Envelope>, Status> {
-    let partners = port.partners()?;
-    let caller = partners.caller(&call.new_request(()))?;
-    partners.check_visible(&caller, SaleId(event_id))?;
-    let router = Arc::clone(&partners.router);
-    let envelope = privacy_search::encrypt_person(router, (event_id, caller.partner), person).await;
-    envelope.map_err(|reason| status::rejected(reason, 0))
+    person: &'a Person,
+) -> BoxFuture<'a, Result<Arc<Envelope>, Status>> {
+    Box::pin(async move {
+        let partners = port.partners()?;
+        let caller = partners.caller(&call.new_request(()))?;
+        partners.check_visible(&caller, SaleId(event_id))?;
+        let router = Arc::clone(&partners.router);
+        let envelope = privacy_search::encrypt_person(router, event_id, caller.partner, person).await;
+        envelope.map_err(status::refused)
+    })
 }
 
 pub(crate) fn parse_query(person: Option<&pb::Person>, partner: PartnerId) -> Result<Criterion, Status> {
@@ -113,6 +114,11 @@ impl<'a> SubjectCall<'a> {
         Ok(SubjectCall { partners, caller, deadline })
     }
 
+    /// Counts the call against the partner's rate limit for selling.
+    pub fn admit(partners: &'a Partners, request: &dyn RequestHead) -> Result<SubjectCall<'a>, Status> {
+        SubjectCall::new(partners, partners.admit(request)?, request)
+    }
+
     pub fn search(&self) -> Search {
         let (router, scope) = (Arc::clone(&self.partners.router), self.caller.organiser_scope());
         Search::new(router, |organiser| scope.can_access(organiser), Some(self.caller.partner), self.deadline)
@@ -130,7 +136,7 @@ impl<'a> SubjectCall<'a> {
         let search = call.search().without_staff_entries();
         let verified = verified_address(person, &query);
         let findings = match verified {
-            Some(mail) => search.across_channels().without_disowned().find_owned(mail, false).await,
+            Some(mail) => search.across_channels().without_disowned().find_owned(mail, Requester::Partner).await,
             None => search.find(&query).await,
         };
         let mut findings = findings.map_err(search_error)?;
@@ -150,11 +156,7 @@ impl<'a> SubjectCall<'a> {
                 hash: 0,
                 command: service.into(),
             };
-            let mut record = Vec::new();
-            record::encode(&request, &mut record).map_err(|error| status::internal(&error.to_string()))?;
-            let gateway = &self.partners.gateway;
-            let answer = unary::submit(gateway, SaleId(event_id), record, self.deadline, None).await;
-            let (log_index, _) = status::into_result(answer, self.partners.clock.now_ms())?;
+            let log_index = unary::submit_command(self.partners, SaleId(event_id), &request, self.deadline).await?;
             Ok((event_id, log_index))
         });
         results.buffer_unordered(CONCURRENT_EVENTS).try_collect().await

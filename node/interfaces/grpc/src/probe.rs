@@ -16,6 +16,7 @@ use tokio::time::Instant;
 use tonic::{Request, Status};
 
 use crate::call::RequestHead;
+use crate::status::no_leader;
 use crate::{CallCategory, Port, deadline, peer, reads, status};
 
 /// The rate limit for each partner. Probes do not count against its other limits.
@@ -104,7 +105,7 @@ impl Probe<'_> {
         if let Some(sale) = latest.and_then(|sale| self.router.replica(sale))
             && let Some(rejection) = sale.key_rejection(self.reader.partner, self.key).await
         {
-            return Err(status::rejected(rejection, 0));
+            return Err(status::refused(rejection));
         }
         Ok(())
     }
@@ -118,8 +119,4 @@ impl Probe<'_> {
             .max_by_key(|sale| (sale.starts_at_ms == 0, sale.starts_at_ms))?;
         Some(SaleId(latest.sale_id))
     }
-}
-
-pub(crate) fn no_leader() -> Status {
-    status::failed(FailureReason::NoLeader, 0)
 }

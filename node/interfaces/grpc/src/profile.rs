@@ -6,9 +6,7 @@ use onsale_auth::Caller;
 use onsale_core::ids::SaleId;
 use onsale_engine::profile::Profile;
 use onsale_map::Map;
-use onsale_proto::channel::v1::{
-    FailureReason, GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse,
-};
+use onsale_proto::channel::v1::{GetProfileRequest, GetProfileResponse, GetUploadRequest, GetUploadResponse};
 use tonic::{Request, Status};
 
 use crate::call::RequestHead;
@@ -72,7 +70,7 @@ fn organiser(port: &Port, request: &dyn RequestHead, event_id: u64) -> Result<(A
         return Ok((map, organiser));
     }
     let event = router.event(SaleId(event_id)).filter(|event| reader.bound.can_access(&event.organiser));
-    let event = event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+    let event = event.ok_or_else(status::unknown_event)?;
     reads::check_draft(port, reader, SaleId(event_id))?;
     Ok((map, event.organiser))
 }

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use bytes::Bytes;
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_actors::sale::ReadFailure;
 use onsale_auth::OrganiserScope;
@@ -49,7 +51,7 @@ pub(crate) async fn find_replica(
     let is_visible = reader.bound == OrganiserScope::default() && router.replica(sale).is_some()
         || router.event(sale).is_some_and(|event| reader.bound.can_access(&event.organiser));
     if !is_visible {
-        return Err(status::failed(FailureReason::UnknownEvent, 0));
+        return Err(status::unknown_event());
     }
     loop {
         let replica = router.replica(sale);
@@ -69,7 +71,7 @@ pub(crate) async fn find_replica(
             _ => {}
         }
         if is_peer || Instant::now() + RETRY_DELAY >= deadline {
-            return Err(status::failed(FailureReason::NoLeader, 0));
+            return Err(status::no_leader());
         }
         tokio::time::sleep(RETRY_DELAY).await;
     }
@@ -90,7 +92,7 @@ pub(crate) async fn find_offer(
 /// Reports a draft as unknown to a partner that may not sell it.
 pub(crate) fn check_draft(port: &Port, reader: ReaderIdentity, sale: SaleId) -> Result<(), Status> {
     if onsale_engine::sellers::hides_draft(port.router().as_ref(), sale, reader.partner) {
-        return Err(status::failed(FailureReason::UnknownEvent, 0));
+        return Err(status::unknown_event());
     }
     Ok(())
 }
@@ -109,7 +111,7 @@ pub(crate) fn admit(
 pub fn read_error(failure: ReadFailure) -> Status {
     match failure {
         ReadFailure::Frozen => status::failed(FailureReason::SaleFrozen, 0),
-        ReadFailure::Stopped | ReadFailure::Unproved(_) => status::failed(FailureReason::NoLeader, 0),
+        ReadFailure::Stopped | ReadFailure::Unproved(_) => status::no_leader(),
     }
 }
 
@@ -124,13 +126,23 @@ pub(crate) async fn await_peer<T>(
         // The call's own timeout has no details either, so the time distinguishes it from a broken connection.
         Ok(Err(error)) if Instant::now() < deadline => Err(peer_error(error)),
         Ok(Err(error)) if !error.details().is_empty() => Err(error),
-        Ok(Err(_)) | Err(_) => Err(status::failed(FailureReason::DeadlinePassed, 0)),
+        Ok(Err(_)) | Err(_) => Err(status::deadline_passed()),
     }
 }
 
 /// Converts a peer's error. One without details did not come from a service, which means that the connection failed.
 pub(crate) fn peer_error(error: Status) -> Status {
-    if error.details().is_empty() { status::failed(FailureReason::NoLeader, 0) } else { error }
+    if error.details().is_empty() { status::no_leader() } else { error }
+}
+
+/// Confirms that the replica leads, so that a later read sees every acknowledged change.
+pub(crate) fn prove_leadership(replica: &SaleHandle, deadline: Instant) -> BoxFuture<'_, Result<u64, Status>> {
+    Box::pin(await_local(deadline, replica.read_barrier()))
+}
+
+/// Reads the event's packed seat map.
+pub(crate) async fn layout(replica: &SaleHandle, deadline: Instant) -> Result<Bytes, Status> {
+    await_local(deadline, replica.layout()).await
 }
 
 /// Awaits a read of the local replica until the deadline.
@@ -140,6 +152,6 @@ pub(crate) async fn await_local<T>(
 ) -> Result<T, Status> {
     match tokio::time::timeout_at(deadline, read).await {
         Ok(read) => read.map_err(read_error),
-        Err(_) => Err(status::failed(FailureReason::DeadlinePassed, 0)),
+        Err(_) => Err(status::deadline_passed()),
     }
 }

@@ -35,18 +35,16 @@ pub(crate) struct Scope {
 impl Scope {
     /// Gives the cluster its salt, if this is the first reference.
     pub async fn read(partners: &Partners, partner: PartnerId, deadline: Instant) -> Result<Scope, Status> {
-        let no_leader = || status::failed(pb::FailureReason::NoLeader, 0);
         // This router works without a cluster.
         let Some(cluster) = partners.router.cluster() else {
             return Ok(Scope { partner, salt: Bytes::new() });
         };
         let mut salt = cluster.map().reference_salt.clone();
         if salt.is_empty() {
-            let random: [u8; 16] =
-                onsale_auth::secret::random().map_err(|error| status::internal(&error.to_string()))?;
+            let random: [u8; 16] = onsale_auth::secret::random().map_err(status::internal_error)?;
             let change = Box::pin(cluster.change_map(Change::SetReferenceSalt(random.to_vec().into())));
             let map = timeout_at(deadline, change).await.ok().and_then(Result::ok);
-            salt = map.map(|it| it.reference_salt.clone()).filter(|it| !it.is_empty()).ok_or_else(no_leader)?;
+            salt = map.map(|it| it.reference_salt.clone()).filter(|it| !it.is_empty()).ok_or_else(status::no_leader)?;
         }
         Ok(Scope { partner, salt })
     }

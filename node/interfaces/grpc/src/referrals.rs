@@ -22,7 +22,7 @@ pub(crate) async fn attach(
     request: Request<pb::AttachReferralRequest>,
 ) -> Result<pb::AttachReferralResponse, Status> {
     let partners = port.partners()?;
-    let call = SubjectCall::new(partners, partners.admit(&request)?, &request)?;
+    let call = SubjectCall::admit(partners, &request)?;
     let (message, router) = (request.into_inner(), &*partners.router);
     let (event, partner) = (SaleId(message.event_id), call.caller.partner);
     partners.check_visible(&call.caller, event)?;

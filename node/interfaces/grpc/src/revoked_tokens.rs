@@ -43,7 +43,7 @@ pub(crate) async fn revoke(
     match timeout_at(deadline, revoked).await {
         Ok(Ok(is_first)) => Ok(pb::RevokeTokenResponse { is_first }),
         Ok(Err(NotRevoked::Busy)) => Err(status::failed(pb::FailureReason::Busy, BUSY_RETRY_MS)),
-        Ok(Err(NotRevoked::NoLeader)) | Err(_) => Err(status::failed(pb::FailureReason::NoLeader, 0)),
+        Ok(Err(NotRevoked::NoLeader)) | Err(_) => Err(status::no_leader()),
     }
 }
 

@@ -1,21 +1,12 @@
 //! Lists the handler of each rpc that takes one request message, and routes calls to them.
+//!
+//! The handlers do not implement tonic's generated traits. `async_trait` adds lifetime bounds to each method, under which
+//! the compiler cannot reuse its proof that the node's state is `Sync`, and repeats it for every rpc.
 
 use std::sync::Arc;
 
 use bytes::Bytes;
 use hyper::body::Body as HttpBody;
-use onsale_proto::channel::v1::account_service_server::AccountService;
-use onsale_proto::channel::v1::admission_service_server::AdmissionService;
-use onsale_proto::channel::v1::after_sale_service_server::AfterSaleService;
-use onsale_proto::channel::v1::basket_service_server::BasketService;
-use onsale_proto::channel::v1::catalogue_service_server::CatalogueService;
-use onsale_proto::channel::v1::payments_service_server::PaymentsService;
-use onsale_proto::channel::v1::prices_service_server::PricesService;
-use onsale_proto::channel::v1::sales_service_server::SalesService;
-use onsale_proto::channel::v1::season_service_server::SeasonService;
-use onsale_proto::channel::v1::seats_service_server::SeatsService;
-use onsale_proto::channel::v1::tickets_service_server::TicketsService;
-use onsale_proto::channel::v1::webhook_service_server::WebhookService;
 use tonic::body::Body;
 use tonic::service::Routes;
 use tower::Service as _;
@@ -34,17 +25,31 @@ use crate::seats::Seats;
 use crate::tickets::Tickets;
 use crate::waiting_room::Admission;
 use crate::webhooks::Webhooks;
-use crate::{Port, direct};
+use crate::{
+    Port, consents, corrections, direct, feature_flags, members, order_list, privacy, profile, referrals,
+    revoked_tokens, shops, sign_in, visits,
+};
 
-/// Adds the handlers of each service that is `Some`. It fails to compile unless it lists as many rpcs as the API has.
+/// Adds the methods of each service that is `Some`, and the functions that need only the port. It fails to compile unless
+/// it lists as many rpcs as the API has.
 macro_rules! add_handlers {
-    ($handlers:ident; $($trait:ident for $service:expr => $($unary:ident)+ $(, streams $stream:ident)?;)+) => {
+    (
+        $handlers:ident;
+        methods { $($service:expr => $($unary:ident)+ $(, streams $stream:ident)?;)+ }
+        functions of $port:ident { $($function:path,)+ }
+        synchronous { $($immediate:path,)+ }
+    ) => {
         $(if let Some(service) = $service {
             let service = Arc::new(service);
-            $($handlers.add(&service, |it, request| $trait::$unary(it, request), unary);)+
-            $($handlers.add(&service, |it, request| $trait::$stream(it, request), streaming);)?
+            $($handlers.add(&service, |it, request| Box::pin(it.$unary(request)), unary);)+
+            $($handlers.add(&service, |it, request| Box::pin(it.$stream(request)), streaming);)?
         })+
-        const LISTED: &[&str] = &[$($(stringify!($unary),)+ $(stringify!($stream),)?)+];
+        let port = Arc::new($port.clone());
+        $($handlers.add(&port, |it, request| Box::pin($function(it, request)), unary);)+
+        $($handlers.add(&port, |it, request| Box::pin(async move { $immediate(it, &request) }), unary);)+
+        const LISTED: &[&str] = &[
+            $($(stringify!($unary),)+ $(stringify!($stream),)?)+ $(stringify!($function),)+ $(stringify!($immediate),)+
+        ];
         // `Session` and `Multiplex` take a stream of requests, and keep their generated servers.
         const _: () = assert!(LISTED.len() + 2 == onsale_proto::PARTNER_METHODS.len(), "list each rpc once");
     };
@@ -52,40 +57,45 @@ macro_rules! add_handlers {
 
 fn handlers(port: &Port, sales: &Sales, admission: Admission, bytes_max: usize) -> Handlers {
     let (mut handlers, partners) = (Handlers::new(bytes_max), port.partners().ok());
-    add_handlers! { handlers;
-        AdmissionService for Some(admission) =>
+    add_handlers! { handlers; methods {
+        Some(admission) =>
             join join_many join_batch status status_many leave claim proof get_room join_waitlist list_pass_keys,
             streams watch_place;
-        AfterSaleService for Some(AfterSale::new(port.clone())) =>
+        Some(AfterSale::new(port.clone())) =>
             quote_return get_terms quote_deal quote_date_exchange exchange_date quote_resale list_offers get_case
             get_group join_group return_tickets make_deal give_ticket offer_gift accept_gift recall_gift give_back_gift
             change_waitlist_place get_waitlist_place offer_ticket describe_ticket describe_order set_answers
-            ask_reminder export_subject erase_subject get_invoices get_contact correct_contact attach_referral
-            report_visits check_member confirm_consent withdraw_consent list_consents disown_order list_orders
-            get_order_details announce_shop send_link revoke_token list_revoked_tokens get_erasure;
-        BasketService for Some(Baskets::new(port.clone())) =>
+            ask_reminder get_order_details;
+        Some(Baskets::new(port.clone())) =>
             start_basket_payment get_basket;
-        CatalogueService for Some(Catalogue::new(port.clone())) =>
-            get_flags get_offer get_profile get_upload list_events search_events get_event get_seat_map;
-        PaymentsService for Some(Payments::new(port.clone())) =>
+        Some(Catalogue::new(port.clone())) =>
+            get_offer get_upload list_events search_events get_event get_seat_map;
+        Some(Payments::new(port.clone())) =>
             start_payment abandon_payment finish_test_payment get_payment;
-        PricesService for Some(Prices(port.clone())) =>
+        Some(Prices(port.clone())) =>
             get_price_list quote_tickets;
-        SalesService for Some(sales.clone()) =>
+        Some(sales.clone()) =>
             place_hold find_orders probe_sales change_hold hold_add_ons extend_hold release_hold release_seats
             confirm_hold cancel_order get_hold get_order, streams watch_orders;
-        SeasonService for Some(Seasons::new(port.clone())) =>
+        Some(Seasons::new(port.clone())) =>
             hold_season release_season confirm_season start_season_payment cancel_season get_renewal get_season;
-        SeatsService for Some(Seats::new(port.clone())) =>
+        Some(Seats::new(port.clone())) =>
             get_inventory get_seats, streams watch_seats;
-        TicketsService for Some(Tickets::new(port.clone())) =>
+        Some(Tickets::new(port.clone())) =>
             get_tickets buy_tickets get_google_pass get_apple_pass reissue_ticket;
-        AccountService for partners.cloned().map(Accounts) =>
+        partners.cloned().map(Accounts) =>
             read_feed get_statement, streams watch_feed;
-        WebhookService for partners.cloned().map(Webhooks) =>
+        partners.cloned().map(Webhooks) =>
             create_webhook list_webhooks update_webhook delete_webhook rotate_webhook_secret test_webhook
             redeliver_webhook;
-    }
+    } functions of port {
+        consents::confirm, consents::list, consents::withdraw,
+        corrections::correct, corrections::disown, corrections::get, corrections::get_invoices,
+        members::check, order_list::list, privacy::erase, privacy::export, referrals::attach, revoked_tokens::revoke,
+        shops::announce, visits::report,
+    } synchronous {
+        feature_flags::get, privacy::erasure, profile::get, revoked_tokens::list, sign_in::send_link,
+    }}
     handlers
 }
 

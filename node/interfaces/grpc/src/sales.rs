@@ -5,6 +5,7 @@ mod search;
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_actors::codec::record;
@@ -15,23 +16,24 @@ use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::outcome::{Done, SeatRuns};
 use onsale_core::rejection::Rejection;
 use onsale_domain::sale::HoldLookup;
-use onsale_engine::input::{self, CallerIdentity, ToRecord, Violations};
+use onsale_engine::input::{self, CallerIdentity, EncryptedCommand, ToRecord, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::seat_names::SeatNames;
 use onsale_engine::trace::CallSpan;
-use onsale_proto::channel::v1::sales_service_server::SalesService;
 use onsale_proto::channel::v1::{
     CancelOrderRequest, CancelOrderResponse, ChangeHoldRequest, ChangeHoldResponse, ConfirmHoldRequest,
-    ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, GetHoldRequest, GetHoldResponse, GetOrderRequest,
-    GetOrderResponse, NamedSeats, PlaceHoldRequest, PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse,
-    ReleaseHoldRequest, ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
+    ConfirmHoldResponse, ExtendHoldRequest, ExtendHoldResponse, FindOrdersRequest, FindOrdersResponse, GetHoldRequest,
+    GetHoldResponse, GetOrderRequest, GetOrderResponse, HoldAddOnsRequest, HoldAddOnsResponse, NamedSeats,
+    PlaceHoldRequest, PlaceHoldResponse, Price, ProbeSalesRequest, ProbeSalesResponse, ReleaseHoldRequest,
+    ReleaseHoldResponse, ReleaseSeatsRequest, ReleaseSeatsResponse, WatchOrdersRequest,
 };
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
-use crate::call::RequestHead;
+use crate::call::{Call, RequestHead};
 use crate::orders::{self, order_message};
 use crate::reads::{self, Consistency, Location};
+use crate::references::Referenced;
 use crate::{CallCategory, Partners, Port, deadline, output, peer, references, seat_labels, status, unary};
 
 /// A partner's request that the sale has executed successfully.
@@ -67,8 +69,7 @@ impl Sales {
         if !is_requested {
             return Ok(Vec::new());
         }
-        let layout = reads::await_local(deadline, replica.layout()).await?;
-        self.names_in(&layout, seats)
+        self.names_in(&reads::layout(replica, deadline).await?, seats)
     }
 
     fn names_in(&self, layout: &bytes::Bytes, seats: &SeatRuns) -> Result<Vec<NamedSeats>, Status> {
@@ -95,8 +96,7 @@ impl Sales {
             }
             Ok(Location::Remote(channel)) => {
                 let request = GetHoldRequest { event_id, hold_id: hold_id.clone(), name_seats: false };
-                let response = peer::forward(channel, request, reader, deadline).await;
-                let response = response.ok()?.into_inner();
+                let response = peer::forward(channel, request, reader, deadline).await.ok()?;
                 // If the hold's seats have changed since, its price no longer belongs to this response.
                 response.price.filter(|_| response.seats == output::runs(&places))
             }
@@ -110,6 +110,15 @@ impl Sales {
         let (message, reader, deadline) = (request.into_inner(), submission.reader, submission.deadline);
         let (log_index, done, detail) = submission.submit().await?;
         Ok(Executed { message, log_index, done, detail, reader, deadline })
+    }
+
+    /// Like `execute`, for a request that may have a reference instead of an idempotency key.
+    pub(crate) async fn execute_referenced<M: Referenced + ToRecord + Sync>(
+        &self,
+        mut request: Request<M>,
+    ) -> Result<Executed<M>, Status> {
+        references::accept(&self.port, &mut request).await?;
+        self.execute(request).await
     }
 
     fn prepare(&self, request: &dyn RequestHead, message: &dyn ToRecord) -> Result<Submission<'_>, Status> {
@@ -133,6 +142,16 @@ impl Sales {
         let (reader, span) = (ReaderIdentity::of(&caller), crate::call_span(request));
         Ok(Submission { partners, sale, record, reader, deadline, span })
     }
+}
+
+/// Executes a command that this node has built on behalf of a call.
+pub(crate) fn execute_command(
+    port: &Port,
+    call: &Call,
+    command: EncryptedCommand,
+) -> BoxFuture<'static, Result<Executed<EncryptedCommand>, Status>> {
+    let (sales, request) = (Sales::new(port.clone()), call.new_request(command));
+    Box::pin(async move { sales.execute(request).await })
 }
 
 /// An admitted command, ready for the sale's leader.
@@ -160,18 +179,13 @@ pub(crate) fn id_or_key(id: bytes::Bytes, key: bytes::Bytes) -> bytes::Bytes {
     if id.is_empty() { key } else { id }
 }
 
-#[tonic::async_trait]
-impl SalesService for Sales {
-    type WatchOrdersStream = orders::Orders;
-
-    async fn watch_orders(
-        &self,
-        request: Request<WatchOrdersRequest>,
-    ) -> Result<Response<Self::WatchOrdersStream>, Status> {
-        orders::watch(&self.port, request).await.map(Response::new)
+/// The rpcs of `SalesService`.
+impl Sales {
+    pub async fn watch_orders(&self, request: Request<WatchOrdersRequest>) -> Result<orders::Orders, Status> {
+        orders::watch(&self.port, request).await
     }
 
-    async fn place_hold(&self, mut request: Request<PlaceHoldRequest>) -> Result<Response<PlaceHoldResponse>, Status> {
+    pub async fn place_hold(&self, mut request: Request<PlaceHoldRequest>) -> Result<PlaceHoldResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
         let Executed { message, log_index, mut done, reader, deadline, .. } =
@@ -186,7 +200,7 @@ impl SalesService for Sales {
         } else {
             None
         };
-        Ok(Response::new(PlaceHoldResponse {
+        Ok(PlaceHoldResponse {
             hold_id,
             deadline_ms: done.deadline_ms,
             seats: output::runs(&done.seats),
@@ -194,123 +208,97 @@ impl SalesService for Sales {
             log_index,
             price,
             labels: seat_labels::of(labels.as_deref(), &done.seats),
-        }))
+        })
     }
 
-    async fn find_orders(
-        &self,
-        request: Request<onsale_proto::channel::v1::FindOrdersRequest>,
-    ) -> Result<Response<onsale_proto::channel::v1::FindOrdersResponse>, Status> {
-        let found = search::run(&self.port, self, &request).await?;
-        Ok(Response::new(found))
+    pub async fn find_orders(&self, request: Request<FindOrdersRequest>) -> Result<FindOrdersResponse, Status> {
+        search::run(&self.port, self, &request).await
     }
 
-    async fn probe_sales(&self, request: Request<ProbeSalesRequest>) -> Result<Response<ProbeSalesResponse>, Status> {
+    pub async fn probe_sales(&self, request: Request<ProbeSalesRequest>) -> Result<ProbeSalesResponse, Status> {
         let key = parse_id("idempotency_key", &request.get_ref().idempotency_key)?;
         crate::probe::run(&self.port, &request, key).await?;
-        Ok(Response::new(ProbeSalesResponse {}))
+        Ok(ProbeSalesResponse {})
     }
 
-    async fn change_hold(
-        &self,
-        mut request: Request<ChangeHoldRequest>,
-    ) -> Result<Response<ChangeHoldResponse>, Status> {
+    pub async fn change_hold(&self, mut request: Request<ChangeHoldRequest>) -> Result<ChangeHoldResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
         let result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
-        Ok(Response::new(ChangeHoldResponse {
+        Ok(ChangeHoldResponse {
             labels: seat_labels::of(labels.as_deref(), &result.done.seats),
             deadline_ms: result.done.deadline_ms,
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn hold_add_ons(
-        &self,
-        mut request: Request<onsale_proto::channel::v1::HoldAddOnsRequest>,
-    ) -> Result<Response<onsale_proto::channel::v1::HoldAddOnsResponse>, Status> {
+    pub async fn hold_add_ons(&self, mut request: Request<HoldAddOnsRequest>) -> Result<HoldAddOnsResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
         let mut result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
         let hold_id = id_or_key(result.message.hold_id, result.message.idempotency_key);
-        Ok(Response::new(onsale_proto::channel::v1::HoldAddOnsResponse {
+        Ok(HoldAddOnsResponse {
             hold_id: references::placed_id(hold_id, &mut result.done),
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn extend_hold(
-        &self,
-        mut request: Request<ExtendHoldRequest>,
-    ) -> Result<Response<ExtendHoldResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let result = self.execute(request).await?;
-        Ok(Response::new(ExtendHoldResponse {
+    pub async fn extend_hold(&self, request: Request<ExtendHoldRequest>) -> Result<ExtendHoldResponse, Status> {
+        let result = self.execute_referenced(request).await?;
+        Ok(ExtendHoldResponse {
             deadline_ms: result.done.deadline_ms,
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn release_hold(
-        &self,
-        mut request: Request<ReleaseHoldRequest>,
-    ) -> Result<Response<ReleaseHoldResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let result = self.execute(request).await?;
-        Ok(Response::new(ReleaseHoldResponse {
+    pub async fn release_hold(&self, request: Request<ReleaseHoldRequest>) -> Result<ReleaseHoldResponse, Status> {
+        let result = self.execute_referenced(request).await?;
+        Ok(ReleaseHoldResponse {
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn release_seats(
+    pub async fn release_seats(
         &self,
         mut request: Request<ReleaseSeatsRequest>,
-    ) -> Result<Response<ReleaseSeatsResponse>, Status> {
+    ) -> Result<ReleaseSeatsResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
         let result = self.execute(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))?;
-        Ok(Response::new(ReleaseSeatsResponse {
+        Ok(ReleaseSeatsResponse {
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn confirm_hold(
-        &self,
-        mut request: Request<ConfirmHoldRequest>,
-    ) -> Result<Response<ConfirmHoldResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let result = self.execute(request).await?;
-        Ok(Response::new(ConfirmHoldResponse {
+    pub async fn confirm_hold(&self, request: Request<ConfirmHoldRequest>) -> Result<ConfirmHoldResponse, Status> {
+        let result = self.execute_referenced(request).await?;
+        Ok(ConfirmHoldResponse {
             order_id: id_or_key(result.message.order_id, result.message.idempotency_key),
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn cancel_order(
-        &self,
-        mut request: Request<CancelOrderRequest>,
-    ) -> Result<Response<CancelOrderResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let result = self.execute(request).await?;
-        Ok(Response::new(CancelOrderResponse {
+    pub async fn cancel_order(&self, request: Request<CancelOrderRequest>) -> Result<CancelOrderResponse, Status> {
+        let result = self.execute_referenced(request).await?;
+        Ok(CancelOrderResponse {
             seats: output::runs(&result.done.seats),
             revision: result.done.revision.0,
             log_index: result.log_index,
-        }))
+        })
     }
 
-    async fn get_hold(&self, request: Request<GetHoldRequest>) -> Result<Response<GetHoldResponse>, Status> {
+    pub async fn get_hold(&self, request: Request<GetHoldRequest>) -> Result<GetHoldResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = HoldId(parse_id("hold_id", &message.hold_id)?);
@@ -337,21 +325,19 @@ impl SalesService for Sales {
         match found {
             (HoldLookup::Held(hold), Some(details)) if is_caller(hold.partner) => {
                 let Some(layout) = layout else {
-                    return Ok(Response::new(details.response));
+                    return Ok(details.response);
                 };
                 let seats = self.names_in(&layout, &hold.seats)?;
                 let places = self.names_in(&layout, &details.end_seats)?;
-                Ok(Response::new(details.with_labels(seats, &places)))
+                Ok(details.with_labels(seats, &places))
             }
             (HoldLookup::Ordered(order), _) if is_caller(order.partner) => Err(status::already_ordered(order.id)),
-            (HoldLookup::Held(_) | HoldLookup::Ordered(_), _) => {
-                Err(status::rejected(Rejection::HoldOfAnotherPartner, 0))
-            }
-            (HoldLookup::Gone(reason), _) => Err(status::rejected(reason, 0)),
+            (HoldLookup::Held(_) | HoldLookup::Ordered(_), _) => Err(status::refused(Rejection::HoldOfAnotherPartner)),
+            (HoldLookup::Gone(reason), _) => Err(status::refused(reason)),
         }
     }
 
-    async fn get_order(&self, request: Request<GetOrderRequest>) -> Result<Response<GetOrderResponse>, Status> {
+    pub async fn get_order(&self, request: Request<GetOrderRequest>) -> Result<GetOrderResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         let id = OrderId(parse_id("order_id", &message.order_id)?);
@@ -364,12 +350,12 @@ impl SalesService for Sales {
         };
         let read = replica.read(move |sale| (sale.order(id), orders::extras(sale, id)));
         let (order, extras) = reads::await_local(deadline, linearizable(&replica, read)).await?;
-        let order = order.ok_or_else(|| status::rejected(Rejection::UnknownOrder, 0))?;
+        let order = order.ok_or_else(|| status::refused(Rejection::UnknownOrder))?;
         if order.partner != reader.partner {
-            return Err(status::rejected(Rejection::OrderOfAnotherPartner, 0));
+            return Err(status::refused(Rejection::OrderOfAnotherPartner));
         }
         let names = self.seat_names(name_seats, &replica, &order.seats, deadline).await?;
-        Ok(Response::new(order_message(order, names, extras)))
+        Ok(order_message(order, names, extras))
     }
 }
 

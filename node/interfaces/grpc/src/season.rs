@@ -12,17 +12,16 @@ pub(crate) mod view;
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::FutureExt as _;
 use futures::future::try_join_all;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_domain::packages::seasons::queries::GetRenewal;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::sales_service_server::SalesService as _;
-use onsale_proto::channel::v1::season_service_server::SeasonService;
 use onsale_proto::channel::v1::{FailureReason, SeasonState};
 use tokio::time::{Instant, sleep};
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::call::{Call, RequestHead};
 use crate::reads::{self, Consistency, Location};
@@ -33,8 +32,6 @@ use crate::{CallCategory, Port, deadline, output, peer, references, seat_labels,
 const PAUSE_MIN: Duration = Duration::from_millis(10);
 const PAUSE_MAX: Duration = Duration::from_millis(80);
 const LABELS_TIMEOUT: Duration = Duration::from_secs(1);
-
-type RpcResult<T> = Result<Response<T>, Status>;
 
 #[derive(Clone)]
 pub struct Seasons {
@@ -56,8 +53,7 @@ impl Seasons {
         for event in violations.finish(events).map_err(status::bad_request)? {
             let entry = partners.router.event(event);
             if !entry.is_some_and(|entry| scope.can_access(&entry.organiser)) {
-                let unknown = status::failed(FailureReason::UnknownEvent, 0);
-                return Err(view::with_event_id(event.0, unknown));
+                return Err(view::with_event_id(event.0, status::unknown_event()));
             }
         }
         deadline::for_call(request.metadata(), partners.config.timeout)
@@ -76,16 +72,12 @@ impl Seasons {
         match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Remote(channel) => {
                 let message = pb::GetSeasonRequest { event_id, order_id: order_id.clone(), with_orders: false };
-                let response = peer::forward(channel, message, reader, deadline).await?;
-                Ok(response.into_inner())
+                peer::forward(channel, message, reader, deadline).await
             }
             Location::Local(replica) => {
-                reads::await_local(deadline, replica.read_barrier()).await?;
+                reads::prove_leadership(&replica, deadline).await?;
                 let read = replica.read(move |sale| sale.season_of(order, reader.partner).cloned());
-                match reads::await_local(deadline, read).await? {
-                    Ok(season) => Ok(view::season(season)),
-                    Err(reason) => Err(status::rejected(reason, 0)),
-                }
+                reads::await_local(deadline, read).await?.map(view::season).map_err(status::refused)
             }
         }
     }
@@ -119,27 +111,30 @@ impl Seasons {
     }
 }
 
-#[tonic::async_trait]
-impl SeasonService for Seasons {
-    async fn hold_season(&self, mut request: Request<pb::HoldSeasonRequest>) -> RpcResult<pb::HoldSeasonResponse> {
+/// The rpcs of `SeasonService`.
+impl Seasons {
+    pub async fn hold_season(
+        &self,
+        mut request: Request<pb::HoldSeasonRequest>,
+    ) -> Result<pb::HoldSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let labels = seat_labels::accept(&self.port, &mut request).await?;
-        self.hold(request).await.map(Response::new).map_err(|error| seat_labels::explain(labels.as_deref(), error))
+        self.hold(request).await.map_err(|error| seat_labels::explain(labels.as_deref(), error))
     }
 
-    async fn release_season(
+    pub async fn release_season(
         &self,
         mut request: Request<pb::ReleaseSeasonRequest>,
-    ) -> RpcResult<pb::ReleaseSeasonResponse> {
+    ) -> Result<pb::ReleaseSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         self.release(request).await?;
-        Ok(Response::new(pb::ReleaseSeasonResponse {}))
+        Ok(pb::ReleaseSeasonResponse {})
     }
 
-    async fn confirm_season(
+    pub async fn confirm_season(
         &self,
         mut request: Request<pb::ConfirmSeasonRequest>,
-    ) -> RpcResult<pb::ConfirmSeasonResponse> {
+    ) -> Result<pb::ConfirmSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let first = request.get_ref().event_id;
         self.admit(&request, first, &request.get_ref().other_event_ids)?;
@@ -163,22 +158,22 @@ impl SeasonService for Seasons {
             SeasonState::Sold | SeasonState::Cancelling | SeasonState::Cancelled => Some(Ok(())),
         })
         .await?;
-        Ok(Response::new(pb::ConfirmSeasonResponse { order_id, seats: output::runs(&start.done.seats) }))
+        Ok(pb::ConfirmSeasonResponse { order_id, seats: output::runs(&start.done.seats) })
     }
 
-    async fn start_season_payment(
+    pub async fn start_season_payment(
         &self,
         mut request: Request<pb::StartSeasonPaymentRequest>,
-    ) -> RpcResult<pb::StartSeasonPaymentResponse> {
+    ) -> Result<pb::StartSeasonPaymentResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let payment = Some(self.start_payment(request).await?);
-        Ok(Response::new(pb::StartSeasonPaymentResponse { payment }))
+        Ok(pb::StartSeasonPaymentResponse { payment })
     }
 
-    async fn cancel_season(
+    pub async fn cancel_season(
         &self,
         mut request: Request<pb::CancelSeasonRequest>,
-    ) -> RpcResult<pb::CancelSeasonResponse> {
+    ) -> Result<pb::CancelSeasonResponse, Status> {
         references::accept(&self.port, &mut request).await?;
         let first = request.get_ref().event_id;
         let start = self.sales.execute(request).await;
@@ -190,10 +185,10 @@ impl SeasonService for Seasons {
             _ => None,
         })
         .await?;
-        Ok(Response::new(pb::CancelSeasonResponse {}))
+        Ok(pb::CancelSeasonResponse {})
     }
 
-    async fn get_renewal(&self, request: Request<pb::GetRenewalRequest>) -> RpcResult<pb::GetRenewalResponse> {
+    pub async fn get_renewal(&self, request: Request<pb::GetRenewalRequest>) -> Result<pb::GetRenewalResponse, Status> {
         let (partners, message) = (self.port.partners()?, request.get_ref());
         let event = SaleId(message.event_id);
         let caller = partners.admit(&request)?;
@@ -204,17 +199,17 @@ impl SeasonService for Seasons {
         let (offer, until_ms) = (tokio::time::timeout_at(deadline, read).await)
             .unwrap_or(Err(FailureReason::DeadlinePassed))
             .map_err(|reason| status::failed(reason, 0))?
-            .map_err(|reason| status::rejected(reason, 0))?;
+            .map_err(status::refused)?;
         let places = offer.places.into_iter().map(|(place, ticket_type)| pb::RenewalPlace {
             section: place.section.into(),
             seat: place.seat,
             ticket_type,
         });
         let places = places.collect();
-        Ok(Response::new(pb::GetRenewalResponse { places, until_ms }))
+        Ok(pb::GetRenewalResponse { places, until_ms })
     }
 
-    async fn get_season(&self, request: Request<pb::GetSeasonRequest>) -> RpcResult<pb::GetSeasonResponse> {
+    pub async fn get_season(&self, request: Request<pb::GetSeasonRequest>) -> Result<pb::GetSeasonResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let (call, message) = (Call::new(&request), request.into_inner());
         let read = self.read(message.event_id, &message.order_id, reader, deadline);
@@ -227,16 +222,13 @@ impl SeasonService for Seasons {
                     order_id: message.order_id.clone(),
                     name_seats: true,
                 });
-                let order = self.sales.get_order(request).await;
-                let order = order.map_err(|error| view::with_event_id(part.event_id, error))?;
-                part.order = Some(order.into_inner());
+                let order = self.sales.get_order(request).boxed().await;
+                part.order = Some(order.map_err(|error| view::with_event_id(part.event_id, error))?);
                 Ok::<(), Status>(())
             });
             let orders = try_join_all(orders.collect::<Vec<_>>());
-            let timed_out = |_| status::failed(FailureReason::DeadlinePassed, 0);
-            let result = tokio::time::timeout_at(deadline, orders).await;
-            result.map_err(timed_out)??;
+            tokio::time::timeout_at(deadline, orders).await.map_err(|_| status::deadline_passed())??;
         }
-        Ok(Response::new(season))
+        Ok(season)
     }
 }

@@ -100,7 +100,7 @@ pub(crate) async fn read(
     let channel = match reads::find_replica(port, reader, SaleId(event_id), Consistency::Leader, deadline).await? {
         Location::Remote(channel) => channel,
         Location::Local(replica) => {
-            let layout = reads::await_local(deadline, replica.layout()).await?;
+            let layout = reads::layout(&replica, deadline).await?;
             let etag = format!("{:032x}", xxh3_128(&layout));
             return cache.get_or_insert(event_id, etag, || onsale_plan::unpack(&layout).ok()).await;
         }

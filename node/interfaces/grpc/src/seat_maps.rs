@@ -4,10 +4,11 @@
 //! that nobody requests costs no memory here.
 
 use std::collections::VecDeque;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use bytes::Bytes;
 use onsale_plan::{LayoutError, unpack};
+use onsale_units::lock;
 
 /// The largest uncompressed seat map. Plans of about ten million seats are refused when they are imported.
 pub(crate) const LAYOUT_BYTES_MAX: usize = 1 << 30;
@@ -35,7 +36,7 @@ impl SeatMaps {
     }
 
     fn get(&self, hash: u128) -> Option<Bytes> {
-        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = lock(&self.recent);
         let at = recent.iter().position(|(key, _)| *key == hash)?;
         let entry = recent.remove(at)?;
         let map = entry.1.clone();
@@ -44,7 +45,7 @@ impl SeatMaps {
     }
 
     fn insert(&self, hash: u128, map: Bytes) {
-        let mut recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = lock(&self.recent);
         if map.len() > CAPACITY_BYTES || recent.iter().any(|(key, _)| *key == hash) {
             return;
         }

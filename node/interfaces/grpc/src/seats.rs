@@ -13,13 +13,12 @@ use onsale_core::change::SeatState;
 use onsale_core::ids::{Revision, SaleId};
 use onsale_engine::routing::peer::peer_request;
 use onsale_proto::channel::v1::seats_service_client::SeatsServiceClient;
-use onsale_proto::channel::v1::seats_service_server::SeatsService;
 use onsale_proto::channel::v1::{
-    FailureReason, GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse, SeatsChange,
-    SectionSeats, WatchSeatsRequest, WatchSeatsResponse,
+    GetInventoryRequest, GetInventoryResponse, GetSeatsRequest, GetSeatsResponse, SeatsChange, SectionSeats,
+    WatchSeatsRequest, WatchSeatsResponse,
 };
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::meter::CallMeter;
 use crate::metrics::Method;
@@ -41,18 +40,13 @@ impl Seats {
     }
 }
 
-#[tonic::async_trait]
-impl SeatsService for Seats {
-    type WatchSeatsStream = BoxStream<'static, Result<WatchSeatsResponse, Status>>;
-
-    async fn get_inventory(
-        &self,
-        request: Request<GetInventoryRequest>,
-    ) -> Result<Response<GetInventoryResponse>, Status> {
+/// The rpcs of `SeatsService`.
+impl Seats {
+    pub async fn get_inventory(&self, request: Request<GetInventoryRequest>) -> Result<GetInventoryResponse, Status> {
         crate::inventory::get(&self.0, &self.1, request).await
     }
 
-    async fn get_seats(&self, request: Request<GetSeatsRequest>) -> Result<Response<GetSeatsResponse>, Status> {
+    pub async fn get_seats(&self, request: Request<GetSeatsRequest>) -> Result<GetSeatsResponse, Status> {
         let (reader, deadline) = reads::admit(&self.0, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let consistency = if message.linearizable { Consistency::Leader } else { Consistency::Any };
@@ -61,16 +55,16 @@ impl SeatsService for Seats {
             Location::Local(replica) => {
                 let seats = replica.seats(message.linearizable);
                 let view = reads::await_local(deadline, seats).await?;
-                Ok(Response::new(snapshot(sale, view)))
+                Ok(snapshot(sale, view))
             }
             Location::Remote(channel) => peer::forward(channel, message, reader, deadline).await,
         }
     }
 
-    async fn watch_seats(
+    pub async fn watch_seats(
         &self,
         request: Request<WatchSeatsRequest>,
-    ) -> Result<Response<Self::WatchSeatsStream>, Status> {
+    ) -> Result<BoxStream<'static, Result<WatchSeatsResponse, Status>>, Status> {
         let reader = self.0.admit_reader(CallCategory::Reporting, &request)?;
         let event_id = request.get_ref().event_id;
         let end = stream_end(&self.0, Method::WATCH_SEATS, &request, event_id)?;
@@ -102,11 +96,11 @@ impl SeatsService for Seats {
         };
         let stream = until_ended(changes, end);
         let Port::Partners(partners) = &self.0 else {
-            return Ok(Response::new(stream));
+            return Ok(stream);
         };
         let mut meter = CallMeter::begin(&partners.metrics, Method::WATCH_SEATS);
         let stream = stream.inspect_err(move |status| meter.set_code(status.code()));
-        Ok(Response::new(stream.boxed()))
+        Ok(stream.boxed())
     }
 }
 
@@ -128,7 +122,7 @@ pub(crate) fn until_ended<T: Send + 'static>(
 
 /// Reports that the sale has left this node, so that the client reconnects elsewhere.
 fn sale_moved<T>() -> impl futures::Stream<Item = Result<T, Status>> {
-    futures::stream::once(async { Err(status::failed(FailureReason::NoLeader, 0)) })
+    futures::stream::once(async { Err(status::no_leader()) })
 }
 
 fn stream_changes(feed: ChangeFeed) -> BoxStream<'static, Result<WatchSeatsResponse, Status>> {
@@ -186,7 +180,7 @@ fn watch_error(failure: WatchFailure) -> Status {
     match failure {
         WatchFailure::Compacted => status::compacted(),
         WatchFailure::FromTheFuture => status::revision_ahead(),
-        WatchFailure::Stopped => status::failed(FailureReason::NoLeader, 0),
+        WatchFailure::Stopped => status::no_leader(),
     }
 }
 

@@ -242,7 +242,7 @@ impl Session {
         }
         // Calls that are spread thinly over many sales are held back until `flush`. Others are submitted now.
         if self.span.is_some() || !self.splitter.is_scattered() {
-            self.submit(false, None);
+            self.submit(CallEncoding::Packed, None);
         }
         Ok(())
     }
@@ -251,7 +251,7 @@ impl Session {
     /// for one sale costs about the same regardless of its size.
     fn flush(&mut self) {
         if self.splitter.collected() > 0 {
-            self.submit(false, None);
+            self.submit(CallEncoding::Packed, None);
         }
     }
 
@@ -377,7 +377,7 @@ impl Session {
             }
         }
         let has_additions = !additions.pages.is_empty() || !additions.ids.is_empty();
-        self.submit(true, has_additions.then(|| Arc::new(additions)));
+        self.submit(CallEncoding::Nested, has_additions.then(|| Arc::new(additions)));
     }
 
     /// Spawns a task that submits the join in `scratch` once its CAPTCHA has been verified.
@@ -471,18 +471,16 @@ impl Session {
         self.deadline.map_or(limit, |deadline| deadline.min(limit))
     }
 
-    /// Sends the collected calls to their sales. They are answered as nested messages if `nested`, and otherwise
-    /// packed.
-    fn submit(&mut self, nested: bool, additions: Option<Arc<Additions>>) {
-        let deadline = self.deadline();
+    /// Sends the collected calls to their sales. Their answers have the same encoding.
+    fn submit(&mut self, encoding: CallEncoding, additions: Option<Arc<Additions>>) {
+        let (deadline, nested) = (self.deadline(), encoding == CallEncoding::Nested);
         let mut calls = 0;
         for SaleBatch { sale, records, call_ids } in self.splitter.take_sales() {
             let answers = (self.replies).register(call_ids.len(), nested, &additions, &self.span);
             calls += call_ids.len();
             self.gateway.submit(sale, Calls { records, call_ids, deadline, answers, trace: None }, self.span.clone());
         }
-        let form = if nested { CallEncoding::Nested } else { CallEncoding::Packed };
-        self.partners.metrics.observe_session_calls(form, calls);
+        self.partners.metrics.observe_session_calls(encoding, calls);
     }
 
     fn observe_refusals(&mut self, count: u32) {

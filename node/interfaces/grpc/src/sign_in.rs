@@ -27,7 +27,7 @@ pub(crate) fn send_link(port: &Port, request: &Request<SendLinkRequest>) -> Resu
         let event = partners.router.event(SaleId(message.event_id));
         let is_hidden = hides_draft(partners.router.as_ref(), SaleId(message.event_id), caller.partner);
         let event = event.filter(|event| !is_hidden && caller.organiser_scope().can_access(&event.organiser));
-        event.ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?.organiser
+        event.ok_or_else(status::unknown_event)?.organiser
     };
     let mut violations = Violations::default();
     let email = SignInEmail {

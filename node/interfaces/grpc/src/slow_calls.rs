@@ -1,10 +1,11 @@
 //! Logs slow calls with their method, status code, duration and trace ID, which lets callers find them in their own
 //! records. A call's content is never logged. At most ten calls are logged per second, with a count of those omitted.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_engine::throttle::Throttle;
+use onsale_units::lock;
 use tokio::time::Instant;
 use tonic::Code;
 
@@ -27,7 +28,7 @@ impl SlowCalls {
         if self.threshold.is_zero() || elapsed <= self.threshold {
             return;
         }
-        let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut throttle = lock(&self.throttle);
         let Some(left_out) = throttle.try_acquire(LOGS_PER_SECOND, Instant::now()) else {
             return;
         };

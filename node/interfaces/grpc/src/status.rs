@@ -12,6 +12,7 @@ use onsale_auth::{OverLimit, Refused};
 use onsale_core::ids::OrderId;
 use onsale_core::outcome::Done;
 use onsale_core::rejection::{Class, Rejection, Retry};
+use onsale_engine::customers::Unavailable;
 use onsale_engine::input::InputError;
 use onsale_engine::shedding::Shed;
 use onsale_map::level;
@@ -58,6 +59,27 @@ pub(crate) fn into_result(answer: Answer, now_ms: u64) -> Result<(u64, Done), St
 /// Converts a rejection that has no log position, such as a read's. `now_ms` is the wall clock in Unix milliseconds.
 pub fn rejected(rejection: Rejection, now_ms: u64) -> Status {
     rejected_with(Metadata::new(), rejection, now_ms)
+}
+
+/// Like [`rejected`], where the current time is not at hand.
+pub(crate) fn refused(rejection: Rejection) -> Status {
+    rejected(rejection, 0)
+}
+
+pub(crate) fn no_leader() -> Status {
+    failed(FailureReason::NoLeader, 0)
+}
+
+pub(crate) fn unavailable(_: Unavailable) -> Status {
+    no_leader()
+}
+
+pub(crate) fn unknown_event() -> Status {
+    failed(FailureReason::UnknownEvent, 0)
+}
+
+pub(crate) fn deadline_passed() -> Status {
+    failed(FailureReason::DeadlinePassed, 0)
 }
 
 /// Reports that the requested hold has become this order.
@@ -377,6 +399,10 @@ pub(crate) fn too_large(bytes_max: usize) -> Status {
 
 pub fn internal(message: &str) -> Status {
     status(Code::Internal, "INTERNAL", message, None)
+}
+
+pub(crate) fn internal_error(error: impl ToString) -> Status {
+    internal(&error.to_string())
 }
 
 /// Reports that no reachable node has an intact copy of a picture.

@@ -66,5 +66,5 @@ async fn timed_out(timeout: Option<Duration>) -> Status {
         Some(timeout) => tokio::time::sleep(timeout).await,
         None => std::future::pending().await,
     }
-    status::failed(FailureReason::DeadlinePassed, 0)
+    status::deadline_passed()
 }

@@ -18,22 +18,19 @@ use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::peer::{ReaderIdentity, is_rejected_with};
 use onsale_engine::seat_names::SeatNames;
-use onsale_proto::channel::v1::tickets_service_server::TicketsService;
 use onsale_proto::channel::v1::{
-    BuyTicketsRequest, BuyTicketsResponse, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest,
-    GetGooglePassResponse, GetTicketsRequest, GetTicketsResponse, ReissueTicketRequest, ReissueTicketResponse,
-    RotatingCode, Ticket,
+    GetTicketsRequest, GetTicketsResponse, ReissueTicketRequest, ReissueTicketResponse, RotatingCode, Ticket,
 };
 use onsale_tickets::rotating::PERIOD_S;
 use onsale_tickets::{EventKey, TicketId, svg};
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 use crate::inventory::{entry_period, trip_message};
 use crate::output::RENDER_MAX;
 use crate::reads::{self, Consistency, Location};
 use crate::sales::{Sales, linearizable, parse_id};
-use crate::{CallCategory, Port, buying, peer, references, status, unary};
+use crate::{CallCategory, Port, peer, status, unary};
 
 /// For so few signatures, waking another thread costs about as much as it would take over.
 const SIGNED_IN_PLACE_MAX: usize = 6;
@@ -59,7 +56,7 @@ struct Draft {
 }
 
 impl OrderTickets {
-    fn read(sale: &Sale, id: OrderId, (partner, is_own_shop): (PartnerId, bool)) -> Result<OrderTickets, Rejection> {
+    fn read(sale: &Sale, id: OrderId, partner: PartnerId, is_own_shop: bool) -> Result<OrderTickets, Rejection> {
         crate::order_details::check_readable(sale, id, partner, is_own_shop)?;
         let secret = sale.ticket_secret().ok_or(Rejection::NoTicketSecret)?;
         let tickets = sale.tickets(id)?;
@@ -102,9 +99,9 @@ impl OrderTickets {
 
 #[derive(Clone)]
 pub struct Tickets {
-    port: Port,
+    pub(crate) port: Port,
     names: SeatNames,
-    sales: Sales,
+    pub(crate) sales: Sales,
 }
 
 impl Tickets {
@@ -123,17 +120,14 @@ impl Tickets {
         let sale = SaleId(message.event_id);
         let replica = match reads::find_replica(&self.port, reader, sale, Consistency::Leader, deadline).await? {
             Location::Local(replica) => replica,
-            Location::Remote(channel) => {
-                let response = peer::forward(channel, message.clone(), reader, deadline).await;
-                return Ok(response?.into_inner());
-            }
+            Location::Remote(channel) => return peer::forward(channel, message.clone(), reader, deadline).await,
         };
         let (cluster, partner) = (self.port.router().cluster(), reader.partner);
         let is_own_shop = onsale_engine::shops::is_own_shop(cluster, partner);
-        let read = replica.read(move |sale| OrderTickets::read(sale, id, (partner, is_own_shop)));
+        let read = replica.read(move |sale| OrderTickets::read(sale, id, partner, is_own_shop));
         let read = futures::future::try_join(read, replica.layout());
         let (order, layout) = reads::await_local(deadline, linearizable(&replica, read)).await?;
-        let order = order.map_err(|reason| status::rejected(reason, 0))?;
+        let order = order.map_err(status::refused)?;
         let mut drafts = order.tickets;
         // `places` selects tickets by their one-based position in the order.
         if !message.places.is_empty() {
@@ -142,7 +136,7 @@ impl Tickets {
             places.sort_unstable();
             let exists = |place: &u32| places.binary_search(place).is_ok();
             if !message.places.iter().all(exists) {
-                return Err(status::rejected(Rejection::UnknownTicket, 0));
+                return Err(status::refused(Rejection::UnknownTicket));
             }
             drafts.retain(|draft| message.places.contains(&place(draft)));
         }
@@ -154,7 +148,7 @@ impl Tickets {
         let mut holders = BTreeMap::new();
         for (number, envelope) in &order.holders {
             let person = decryptor.decrypt(Some(envelope));
-            holders.insert(*number, person.map_err(|it| status::rejected(it, 0))?.name);
+            holders.insert(*number, person.map_err(status::refused)?.name);
         }
         self.add_seat_names(&layout, &mut drafts)?;
         let key = EventKey::new(message.event_id, order.secret);
@@ -194,10 +188,10 @@ impl Tickets {
     /// Creates the secret from which all the event's ticket codes are derived. If two calls race, the first one wins.
     pub(crate) async fn make_secret(&self, event_id: u64, deadline: Instant) -> Result<(), Status> {
         let Port::Partners(partners) = &self.port else {
-            return Err(status::rejected(Rejection::NoTicketSecret, 0));
+            return Err(status::refused(Rejection::NoTicketSecret));
         };
         // 32 bytes for the secret, and 10 for the idempotency key.
-        let random: [u8; 42] = random().map_err(|error| status::internal(&error.to_string()))?;
+        let random: [u8; 42] = random().map_err(status::internal_error)?;
         let (secret, rest) = random.split_at(32);
         let key = uuid::Builder::from_unix_timestamp_millis(
             partners.clock.confirmed_ms(),
@@ -211,12 +205,7 @@ impl Tickets {
             hash: 0,
             command: onsale_domain::command::Command::SetTicketSecret { secret: secret.try_into().unwrap_or_default() },
         };
-        let mut record = Vec::new();
-        let result = onsale_actors::codec::record::encode(&request, &mut record);
-        result.map_err(|error| status::internal(&error.to_string()))?;
-        let sale = SaleId(event_id);
-        let answer = unary::submit(&partners.gateway, sale, record, deadline, None).await;
-        status::into_result(answer, partners.clock.now_ms()).map(|_| ())
+        unary::submit_command(partners, SaleId(event_id), &request, deadline).await.map(drop)
     }
 }
 
@@ -225,7 +214,7 @@ async fn run_blocking<T: Send + 'static>(
     work: impl FnOnce() -> Result<T, Status> + Send + 'static,
 ) -> Result<T, Status> {
     let result = tokio::task::spawn_blocking(work).await;
-    result.map_err(|error| status::internal(&error.to_string()))?
+    result.map_err(status::internal_error)?
 }
 
 /// Removes all that admits. A shop shows the whole order to its buyer, who has given this ticket away.
@@ -289,9 +278,9 @@ fn ticket_message(
     }
 }
 
-#[tonic::async_trait]
-impl TicketsService for Tickets {
-    async fn get_tickets(&self, request: Request<GetTicketsRequest>) -> Result<Response<GetTicketsResponse>, Status> {
+/// The rpcs of `TicketsService`.
+impl Tickets {
+    pub async fn get_tickets(&self, request: Request<GetTicketsRequest>) -> Result<GetTicketsResponse, Status> {
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let message = request.into_inner();
         match self.read(&message, reader, deadline).await {
@@ -302,41 +291,13 @@ impl TicketsService for Tickets {
             }
             read => read,
         }
-        .map(Response::new)
     }
 
-    async fn buy_tickets(
+    pub async fn reissue_ticket(
         &self,
-        mut request: Request<BuyTicketsRequest>,
-    ) -> Result<Response<BuyTicketsResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let tickets = |order| async move {
-            let response = self.get_tickets(order).await?;
-            Ok(response.into_inner().tickets)
-        };
-        buying::buy(&self.sales, request, tickets).await
-    }
-
-    async fn get_google_pass(
-        &self,
-        request: Request<GetGooglePassRequest>,
-    ) -> Result<Response<GetGooglePassResponse>, Status> {
-        self.google_pass(request).await.map(Response::new)
-    }
-
-    async fn get_apple_pass(
-        &self,
-        request: Request<GetApplePassRequest>,
-    ) -> Result<Response<GetApplePassResponse>, Status> {
-        self.apple_pass(request).await.map(Response::new)
-    }
-
-    async fn reissue_ticket(
-        &self,
-        mut request: Request<ReissueTicketRequest>,
-    ) -> Result<Response<ReissueTicketResponse>, Status> {
-        references::accept(&self.port, &mut request).await?;
-        let log_index = self.sales.execute(request).await?.log_index;
-        Ok(Response::new(ReissueTicketResponse { log_index }))
+        request: Request<ReissueTicketRequest>,
+    ) -> Result<ReissueTicketResponse, Status> {
+        let log_index = self.sales.execute_referenced(request).await?.log_index;
+        Ok(ReissueTicketResponse { log_index })
     }
 }

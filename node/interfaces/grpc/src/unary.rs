@@ -1,16 +1,23 @@
 //! Submits the command records of a unary call to the gateway, and waits for their answers.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use bytes::Bytes;
+use futures::future::BoxFuture;
 use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::answer::{Answer, AnswerDetail, decode};
+use onsale_actors::codec::record;
 use onsale_core::ids::SaleId;
+use onsale_domain::command::Request;
 use onsale_engine::gateway::Gateway;
 use onsale_engine::trace::CallSpan;
+use onsale_units::lock;
 use tokio::sync::oneshot;
 use tokio::time::Instant;
+use tonic::Status;
+
+use crate::{Partners, status};
 
 /// The leader answers by the deadline. This is the extra time for the answer to arrive.
 const GRACE: Duration = Duration::from_millis(250);
@@ -40,6 +47,22 @@ pub(crate) async fn submit_detailed(
     reply.wait_detailed_until(deadline + GRACE).await
 }
 
+/// Encodes and submits a command that the node has built itself. Returns its log index.
+pub(crate) fn submit_command<'a>(
+    partners: &'a Partners,
+    sale: SaleId,
+    request: &Request<'_>,
+    deadline: Instant,
+) -> BoxFuture<'a, Result<u64, Status>> {
+    let mut record = Vec::new();
+    let encoded = record::encode(request, &mut record).map_err(status::internal_error);
+    Box::pin(async move {
+        encoded?;
+        let answer = submit(&partners.gateway, sale, record, deadline, None).await;
+        Ok(status::into_result(answer, partners.clock.now_ms())?.0)
+    })
+}
+
 /// Collects the answers to a batch of records, indexed by call ID.
 struct Collector(Mutex<State>);
 
@@ -51,7 +74,7 @@ struct State {
 
 impl AnswerReceiver for Collector {
     fn answer(&self, packed: Bytes, _count: u32) {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut state = lock(&self.0);
         for (call_id, answer, _) in decode(&packed) {
             if let Some(slot) = state.answers.get_mut(call_id as usize)
                 && slot.is_none()
@@ -90,6 +113,6 @@ pub(crate) async fn submit_all(
     };
     gateway.submit(sale, calls, span);
     let _ = tokio::time::timeout_at(deadline + GRACE, finished).await;
-    let mut state = collector.0.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut state = lock(&collector.0);
     std::mem::take(&mut state.answers).into_iter().map(|answer| answer.unwrap_or(Answer::Unknown)).collect()
 }

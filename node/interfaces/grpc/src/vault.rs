@@ -10,7 +10,6 @@ use onsale_log::peer::v1::{
     FindEnvelopesRequest, FindEnvelopesResponse, GetKeyStatusRequest, GetKeyStatusResponse, RelayShopRequest,
     RelayShopResponse,
 };
-use onsale_proto::channel::v1::FailureReason;
 use tonic::{Request, Response, Status};
 
 use crate::status;
@@ -27,8 +26,8 @@ impl VaultService for VaultReads {
         // `fetch_local` searches this node's replica.
         match fetch_local(&*self.0, request.into_inner()).await {
             Some(Ok(page)) => Ok(Response::new(page)),
-            Some(Err(reason)) => Err(status::rejected(reason, 0)),
-            None => Err(status::failed(FailureReason::NoLeader, 0)),
+            Some(Err(reason)) => Err(status::refused(reason)),
+            None => Err(status::no_leader()),
         }
     }
 

@@ -27,8 +27,7 @@ pub(crate) async fn report(
         violations.add("events", "must have at most 200 entries");
     }
     violations.finish(()).map_err(status::bad_request)?;
-    let (customers, cluster) =
-        Customers::of(router).zip(router.cluster()).ok_or_else(|| status::failed(pb::FailureReason::NoLeader, 0))?;
+    let (customers, cluster) = Customers::of(router).zip(router.cluster()).ok_or_else(status::no_leader)?;
 
     let (map, rule) = (cluster.map(), SellerRule::new(cluster.map(), partners.clock.now_ms()));
     let mut by_organiser = BTreeMap::<&str, Vec<_>>::new();
@@ -51,7 +50,7 @@ pub(crate) async fn report(
         calls.push(customers.send_to(organiser, Service::CountVisits { shop, report, events }));
     }
     if join_all(calls).await.iter().any(Result::is_err) {
-        return Err(status::failed(pb::FailureReason::NoLeader, 0));
+        return Err(status::no_leader());
     }
     Ok(pb::ReportVisitsResponse {})
 }

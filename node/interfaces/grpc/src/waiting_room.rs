@@ -26,7 +26,6 @@ use onsale_domain::command::Service;
 use onsale_engine::input::{self, CallerIdentity, EncryptedCommand, InputError, ToRecord, Violations};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_engine::trace::CallSpan;
-use onsale_proto::channel::v1::admission_service_server::AdmissionService;
 use onsale_proto::channel::v1::{
     ClaimRequest, ClaimResponse, FailureReason, GetRoomRequest, GetRoomResponse, JoinBatchRequest, JoinBatchResponse,
     JoinManyRequest, JoinManyResponse, JoinRefused, JoinRequest, JoinResponse, JoinWaitlistRequest,
@@ -35,7 +34,7 @@ use onsale_proto::channel::v1::{
     WatchPlaceRequest, WatchPlaceResponse,
 };
 use tokio::time::Instant;
-use tonic::{Request, Response, Status};
+use tonic::{Request, Status};
 
 pub(crate) use self::captcha::CaptchaCheck;
 pub use self::captcha::CaptchaError;
@@ -91,7 +90,7 @@ impl From<Refusal> for Status {
     fn from(error: Refusal) -> Status {
         match error {
             Refusal::Malformed(violations) => status::bad_request(violations),
-            Refusal::UnknownEvent => status::failed(FailureReason::UnknownEvent, 0),
+            Refusal::UnknownEvent => status::unknown_event(),
             Refusal::OverLimit(limit) => status::over_limit(limit),
             Refusal::PassInvalid(fault) => status::invalid_input(InputError::PassInvalid(fault)),
             Refusal::Challenge(challenge) => status::challenge_required(challenge),
@@ -129,11 +128,9 @@ fn party_sizes(message: &JoinManyRequest) -> Result<impl Iterator<Item = u32>, S
     violations.finish(sizes).map_err(status::bad_request)
 }
 
-#[tonic::async_trait]
-impl AdmissionService for Admission {
-    type WatchPlaceStream = BoxStream<'static, Result<WatchPlaceResponse, Status>>;
-
-    async fn join(&self, request: Request<JoinRequest>) -> Result<Response<JoinResponse>, Status> {
+/// The rpcs of `AdmissionService`.
+impl Admission {
+    pub async fn join(&self, request: Request<JoinRequest>) -> Result<JoinResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -169,10 +166,10 @@ impl AdmissionService for Admission {
         if let Some(contact) = contact {
             self.execute(&contact, identity, deadline, None).await?;
         }
-        Ok(Response::new(JoinResponse { log_index }))
+        Ok(JoinResponse { log_index })
     }
 
-    async fn join_many(&self, request: Request<JoinManyRequest>) -> Result<Response<JoinManyResponse>, Status> {
+    pub async fn join_many(&self, request: Request<JoinManyRequest>) -> Result<JoinManyResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -233,7 +230,7 @@ impl AdmissionService for Admission {
             indexes.push(at);
         }
         if indexes.is_empty() {
-            return Ok(Response::new(response));
+            return Ok(response);
         }
         let (gateway, count) = (&partners.gateway, indexes.len());
         let answers = unary::submit_all(gateway, sale, records, count, deadline, span).await;
@@ -243,32 +240,31 @@ impl AdmissionService for Admission {
                 Some(refusal) => response.refused.push(refusal),
             }
         }
-        Ok(Response::new(response))
+        Ok(response)
     }
 
-    async fn join_batch(&self, request: Request<JoinBatchRequest>) -> Result<Response<JoinBatchResponse>, Status> {
+    pub async fn join_batch(&self, request: Request<JoinBatchRequest>) -> Result<JoinBatchResponse, Status> {
         let results = batch::join(&self.rooms, request).await?;
-        Ok(Response::new(JoinBatchResponse { results }))
+        Ok(JoinBatchResponse { results })
     }
 
-    async fn status(&self, request: Request<StatusRequest>) -> Result<Response<StatusResponse>, Status> {
+    pub async fn status(&self, request: Request<StatusRequest>) -> Result<StatusResponse, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let StatusRequest { event_id, visitor } = request.into_inner();
         let visitors = vec![parse_visitor(&visitor)?];
         let places = self.rooms.places(reader, SaleId(event_id), visitors, deadline).await?;
-        Ok(Response::new(StatusResponse { place: places.into_iter().next() }))
+        Ok(StatusResponse { place: places.into_iter().next() })
     }
 
-    async fn status_many(&self, request: Request<StatusManyRequest>) -> Result<Response<StatusManyResponse>, Status> {
+    pub async fn status_many(&self, request: Request<StatusManyRequest>) -> Result<StatusManyResponse, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
-        let response = self.read_places(reader, request.into_inner(), deadline);
-        response.await.map(Response::new)
+        self.read_places(reader, request.into_inner(), deadline).await
     }
 
-    async fn watch_place(
+    pub async fn watch_place(
         &self,
         request: Request<WatchPlaceRequest>,
-    ) -> Result<Response<Self::WatchPlaceStream>, Status> {
+    ) -> Result<BoxStream<'static, Result<WatchPlaceResponse, Status>>, Status> {
         let partners = self.partners()?;
         let caller = partners.caller(&request)?;
         let timeout = deadline::timeout(request.metadata())?;
@@ -284,10 +280,10 @@ impl AdmissionService for Admission {
         let end = partner_stream_end(partners, method, caller, Some(event_id), timeout);
         let meter = CallMeter::begin(&partners.metrics, method);
         let stream = PlaceStream { updates, end: Box::pin(end), meter, is_over: false };
-        Ok(Response::new(futures::stream::unfold(stream, PlaceStream::next).boxed()))
+        Ok(futures::stream::unfold(stream, PlaceStream::next).boxed())
     }
 
-    async fn leave(&self, request: Request<LeaveRequest>) -> Result<Response<LeaveResponse>, Status> {
+    pub async fn leave(&self, request: Request<LeaveRequest>) -> Result<LeaveResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
@@ -296,10 +292,10 @@ impl AdmissionService for Admission {
         partners.check_visible(&caller, SaleId(message.event_id))?;
         let identity = CallerIdentity::of(&caller);
         let (log_index, _) = self.execute(&message, identity, deadline, span).await?;
-        Ok(Response::new(LeaveResponse { log_index }))
+        Ok(LeaveResponse { log_index })
     }
 
-    async fn claim(&self, request: Request<ClaimRequest>) -> Result<Response<ClaimResponse>, Status> {
+    pub async fn claim(&self, request: Request<ClaimRequest>) -> Result<ClaimResponse, Status> {
         let partners = self.partners()?;
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Selling, &request)?;
         let ClaimRequest { event_id, visitor } = request.into_inner();
@@ -321,17 +317,17 @@ impl AdmissionService for Admission {
         };
         let pass = pass::sign(&partners.pass_keys.pass_keys(), &claims, now_ms)
             .ok_or_else(|| status::internal("cannot issue a pass: no signing key is available"))?;
-        Ok(Response::new(ClaimResponse {
+        Ok(ClaimResponse {
             pass_token: pass,
             ends_ms: place.pass_ends_ms,
             tickets_left: place.tickets_left,
             number: place.number,
-        }))
+        })
     }
 
     /// Returns the evidence with which a visitor can verify the shuffle of the lobby (those who joined before the
     /// opening): a Merkle path, the seed, and the public random value (`beacon`) that was mixed in.
-    async fn proof(&self, request: Request<ProofRequest>) -> Result<Response<ProofResponse>, Status> {
+    pub async fn proof(&self, request: Request<ProofRequest>) -> Result<ProofResponse, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let message = request.into_inner();
         let (sale, visitor) = (SaleId(message.event_id), parse_visitor(&message.visitor)?);
@@ -343,10 +339,10 @@ impl AdmissionService for Admission {
         let proof = reads::await_local(deadline, replica.proof(visitor, reader.partner)).await?;
         let proof = proof
             .filter(|proof| proof.status.partner == reader.partner)
-            .ok_or_else(|| status::rejected(Rejection::UnknownVisitor, 0))?;
+            .ok_or_else(|| status::refused(Rejection::UnknownVisitor))?;
         let hash = |hash: &[u8; 32]| bytes::Bytes::copy_from_slice(hash);
         let evidence = proof.evidence;
-        Ok(Response::new(ProofResponse {
+        Ok(ProofResponse {
             number: proof.number,
             lane: proof.status.lane.into(),
             path: proof.path.iter().map(hash).collect(),
@@ -358,32 +354,26 @@ impl AdmissionService for Admission {
             party_size: proof.status.party.into(),
             listed_as: crate::output::id(shuffle::published_id(visitor, proof.salt).0),
             salt: proof.salt.as_ref().map_or_else(Default::default, hash),
-        }))
+        })
     }
 
-    async fn get_room(&self, request: Request<GetRoomRequest>) -> Result<Response<GetRoomResponse>, Status> {
+    pub async fn get_room(&self, request: Request<GetRoomRequest>) -> Result<GetRoomResponse, Status> {
         let (reader, deadline) = reads::admit(&self.rooms.port, CallCategory::Reporting, &request)?;
         let sale = SaleId(request.get_ref().event_id);
-        self.rooms.overview(reader, sale, deadline).await.map(Response::new)
+        self.rooms.overview(reader, sale, deadline).await
     }
 
-    async fn join_waitlist(
-        &self,
-        request: Request<JoinWaitlistRequest>,
-    ) -> Result<Response<JoinWaitlistResponse>, Status> {
+    pub async fn join_waitlist(&self, request: Request<JoinWaitlistRequest>) -> Result<JoinWaitlistResponse, Status> {
         let partners = self.partners()?;
         let caller = partners.admit(&request)?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let (call, span) = (Call::new(&request), crate::call_span(&request));
         let entry = people::waitlist_entry(&self.rooms.port, &call, request.into_inner()).await?;
         let (log_index, _) = self.execute(&entry, CallerIdentity::of(&caller), deadline, span).await?;
-        Ok(Response::new(JoinWaitlistResponse { log_index }))
+        Ok(JoinWaitlistResponse { log_index })
     }
 
-    async fn list_pass_keys(
-        &self,
-        request: Request<ListPassKeysRequest>,
-    ) -> Result<Response<ListPassKeysResponse>, Status> {
+    pub async fn list_pass_keys(&self, request: Request<ListPassKeysRequest>) -> Result<ListPassKeysResponse, Status> {
         let partners = self.partners()?;
         partners.admit(&request)?;
         let keys = partners.pass_keys.pass_keys();
@@ -392,7 +382,7 @@ impl AdmissionService for Admission {
             public_key: key.public.to_vec().into(),
             made_at_ms: key.made_at_ms,
         });
-        Ok(Response::new(ListPassKeysResponse { keys: keys.collect() }))
+        Ok(ListPassKeysResponse { keys: keys.collect() })
     }
 }
 

@@ -1,80 +1,83 @@
 //! `WebhookService`: a partner manages the URLs to which its feed is sent.
 
-use onsale_auth::{Caller, Refused};
+use onsale_auth::Refused;
 use onsale_engine::webhooks::{Requests, WebhookError};
 use onsale_map::{WEBHOOKS_MAX, WEBHOOKS_PER_ACCOUNT_MAX};
-use onsale_proto::channel::v1::webhook_service_server::WebhookService;
 use onsale_proto::channel::v1::{self as pb, FailureReason};
 use prost::Message as _;
-use tonic::{Code, Request, Response, Status};
+use tonic::{Code, Request, Status};
 
+use crate::call::RequestHead;
 use crate::{Partners, status};
 
 const RETRY_MS: u32 = 500;
 
-type RpcResult<T> = Result<Response<T>, Status>;
-
 pub(crate) struct Webhooks(pub Partners);
 
 impl Webhooks {
-    async fn begin(&self, caller: Caller) -> Result<Requests, Status> {
+    async fn begin(&self, request: &dyn RequestHead) -> Result<Requests, Status> {
+        let caller = self.0.admit(request)?;
         let node = self.0.config.notifier.webhooks().cloned();
         let node = node.ok_or_else(|| status::failed(FailureReason::Busy, RETRY_MS))?;
         Requests::begin(node, caller).await.map_err(to_status)
     }
 }
 
-#[tonic::async_trait]
-impl WebhookService for Webhooks {
-    async fn create_webhook(&self, request: Request<pb::CreateWebhookRequest>) -> RpcResult<pb::CreateWebhookResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.create(request.into_inner()).await)
+/// The rpcs of `WebhookService`.
+impl Webhooks {
+    pub async fn create_webhook(
+        &self,
+        request: Request<pb::CreateWebhookRequest>,
+    ) -> Result<pb::CreateWebhookResponse, Status> {
+        self.begin(&request).await?.create(request.into_inner()).await.map_err(to_status)
     }
 
-    async fn list_webhooks(&self, request: Request<pb::ListWebhooksRequest>) -> RpcResult<pb::ListWebhooksResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        Ok(Response::new(requests.list()))
+    pub async fn list_webhooks(
+        &self,
+        request: Request<pb::ListWebhooksRequest>,
+    ) -> Result<pb::ListWebhooksResponse, Status> {
+        Ok(self.begin(&request).await?.list())
     }
 
-    async fn update_webhook(&self, request: Request<pb::UpdateWebhookRequest>) -> RpcResult<pb::UpdateWebhookResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.update(request.into_inner()).await)
+    pub async fn update_webhook(
+        &self,
+        request: Request<pb::UpdateWebhookRequest>,
+    ) -> Result<pb::UpdateWebhookResponse, Status> {
+        self.begin(&request).await?.update(request.into_inner()).await.map_err(to_status)
     }
 
-    async fn delete_webhook(&self, request: Request<pb::DeleteWebhookRequest>) -> RpcResult<pb::DeleteWebhookResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.delete(request.into_inner()).await)
+    pub async fn delete_webhook(
+        &self,
+        request: Request<pb::DeleteWebhookRequest>,
+    ) -> Result<pb::DeleteWebhookResponse, Status> {
+        self.begin(&request).await?.delete(request.into_inner()).await.map_err(to_status)
     }
 
-    async fn rotate_webhook_secret(
+    pub async fn rotate_webhook_secret(
         &self,
         request: Request<pb::RotateWebhookSecretRequest>,
-    ) -> RpcResult<pb::RotateWebhookSecretResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.rotate(request.into_inner()).await)
+    ) -> Result<pb::RotateWebhookSecretResponse, Status> {
+        self.begin(&request).await?.rotate(request.into_inner()).await.map_err(to_status)
     }
 
-    async fn test_webhook(&self, request: Request<pb::TestWebhookRequest>) -> RpcResult<pb::TestWebhookResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.test(request.into_inner()).await)
+    pub async fn test_webhook(
+        &self,
+        request: Request<pb::TestWebhookRequest>,
+    ) -> Result<pb::TestWebhookResponse, Status> {
+        self.begin(&request).await?.test(request.into_inner()).await.map_err(to_status)
     }
 
-    async fn redeliver_webhook(
+    pub async fn redeliver_webhook(
         &self,
         request: Request<pb::RedeliverWebhookRequest>,
-    ) -> RpcResult<pb::RedeliverWebhookResponse> {
-        let requests = self.begin(self.0.admit(&request)?).await?;
-        respond(requests.redeliver(request.into_inner()).await)
+    ) -> Result<pb::RedeliverWebhookResponse, Status> {
+        self.begin(&request).await?.redeliver(request.into_inner()).await.map_err(to_status)
     }
 }
 
 /// Returns an entry as `ReadFeed` does over JSON.
 pub fn feed_entry_json(entry: &pb::FeedEntry) -> Option<serde_json::Value> {
     crate::json::to_value("onsale.channel.v1.FeedEntry", &entry.encode_to_vec()).ok()
-}
-
-fn respond<T>(result: Result<T, WebhookError>) -> RpcResult<T> {
-    result.map(Response::new).map_err(to_status)
 }
 
 fn to_status(error: WebhookError) -> Status {
@@ -97,7 +100,7 @@ fn to_status(error: WebhookError) -> Status {
         }
         WebhookError::KeyRevoked => status::unauthenticated(Refused::Invalid),
         WebhookError::OverLimit(limit) => status::over_limit(limit),
-        WebhookError::Rejected(rejection) => status::rejected(rejection, 0),
+        WebhookError::Rejected(rejection) => status::refused(rejection),
         WebhookError::Failed(reason) => status::failed(reason, RETRY_MS),
         WebhookError::UnknownOutcome => status::unknown_outcome(),
     }

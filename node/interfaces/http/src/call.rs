@@ -6,14 +6,12 @@
 mod input;
 pub(crate) mod recording;
 
-use std::any::Any;
-use std::future::Future;
-use std::pin::Pin;
 use std::sync::Arc;
 use std::time::Duration;
 
 use actix_web::dev::Payload;
 use actix_web::http::header::{AUTHORIZATION, HeaderName, HeaderValue};
+use actix_web::http::{Method, StatusCode};
 use actix_web::{FromRequest, HttpMessage as _, HttpRequest, HttpResponse, web};
 use bytes::Bytes;
 use futures::TryStreamExt as _;
@@ -36,7 +34,7 @@ use onsale_platform::Subjects;
 pub use self::input::Body;
 use self::input::{bearer, header, parse_key, read_body};
 use self::recording::Recorder;
-use crate::state::AppState;
+use crate::state::{AnyResult, AppState, task_failed};
 
 /// The body size limit, unless the route's policy allows a large body.
 const SMALL_BODY_BYTES: usize = 1 << 20;
@@ -67,14 +65,6 @@ pub enum Handled<T> {
 /// A boxed future, so that the dispatch code is compiled once instead of once per route.
 type Pending<'a, T> = LocalBoxFuture<'a, Result<T, Problem>>;
 
-type AnyResult = Box<dyn Any + Send>;
-
-/// Converts the panic of a spawned task into an error for the caller.
-pub(crate) fn task_failed(_: tokio::task::JoinError) -> Problem {
-    let detail = "the request failed unexpectedly: check the node's log";
-    Problem::new(Reason::Internal, detail)
-}
-
 /// Returns the key or token of a request: the one in its header, or else its session cookie. It is not verified.
 pub(crate) fn credential(request: &HttpRequest, admin: &Subjects) -> Result<String, Problem> {
     let token = bearer(request).or_else(|missing| crate::cookie::session_token(request, admin).ok_or(missing));
@@ -87,18 +77,18 @@ pub(crate) fn message_ids(request: &HttpRequest) -> MessageIds {
 
 impl FromRequest for HttpCall {
     type Error = Problem;
-    type Future = Pin<Box<dyn Future<Output = Result<HttpCall, Problem>>>>;
+    type Future = Pending<'static, HttpCall>;
 
     fn from_request(request: &HttpRequest, payload: &mut Payload) -> Self::Future {
         let request = request.clone();
         let payload = payload.take();
         Box::pin(async move {
             let call = HttpCall::without_body(&request)?;
-            let operator = call.authenticate()?;
-            call.check_access(&operator)?;
-            let requester = Requester::new(&call.app.admin.node, &operator, call.key);
+            let caller = call.authenticate()?;
+            call.check_access(&caller)?;
+            let requester = Requester::new(&call.app.admin.node, &caller, call.key);
             request.extensions_mut().insert(requester);
-            request.extensions_mut().insert(operator);
+            request.extensions_mut().insert(caller);
             let body = call.read_body(payload).await?;
             let call = HttpCall { body, ..call };
             recording::attach_author(&call)?;
@@ -194,26 +184,26 @@ impl HttpCall {
     }
 
     /// Checks the caller's scope, then their role. In that order, another organiser's event appears not to exist.
-    fn check_access(&self, operator: &Caller) -> Result<(), Problem> {
+    fn check_access(&self, caller: &Caller) -> Result<(), Problem> {
         let policy = self.policy()?;
         let event_id = self.param("event_id").parse().ok();
         // The session shows the console that it must ask for the setup of a second factor.
         if self.request.path() != "/v1/session" {
-            self.app.admin.team.check_enrolment(operator)?;
+            self.app.admin.team.check_enrolment(caller)?;
         }
-        if self.app.admin.node.agent_of(operator).is_some() {
+        if self.app.admin.node.agent_of(caller).is_some() {
             if !policy.admits_agents {
                 return Err(onsale_box_office::counter::not_for_agents());
             }
             if let Some(event_id) = event_id {
-                self.app.admin.team.check_agent_event(operator, event_id)?;
+                self.app.admin.team.check_agent_event(caller, event_id)?;
             }
         }
         // A phone that is paired as a scanner is limited by its pairing.
-        onsale_box_office::pairing::check_paired_access(&self.app.admin.node, operator, policy.right, event_id)?;
+        onsale_box_office::pairing::check_paired_access(&self.app.admin.node, caller, policy.right, event_id)?;
         // A caller limited to one organiser may use that organiser's events, and routes that enforce the limit
         // themselves.
-        if let Some(organiser) = &operator.organiser {
+        if let Some(organiser) = &caller.organiser {
             let event = self.request.match_info().get("event_id");
             match event.map(str::parse) {
                 Some(Ok(event_id)) if policy.admits_former_organisers => {
@@ -232,24 +222,22 @@ impl HttpCall {
                 }
             }
         }
-        if operator.role.may(policy.right) {
+        if caller.role.may(policy.right) {
             return Ok(());
         }
-        let detail = match operator.role {
+        let detail = match caller.role {
             role if role == Role::Partner => "a partner's key works only with the gRPC API: use a staff key".into(),
-            role => format!(
-                "this request requires the permission {}, which the role {role} does not \
-                 have",
-                policy.right
-            ),
+            role => {
+                format!("this request requires the permission {}, which the role {role} does not have", policy.right)
+            }
         };
         Err(Problem::new(Reason::Forbidden, detail).with("right", policy.right))
     }
 
     /// Returns the authenticated caller.
     pub fn caller(&self) -> Result<Caller, Problem> {
-        let operator = self.request.extensions().get::<Caller>().cloned();
-        operator.ok_or_else(|| Problem::new(Reason::Internal, "the request was not authenticated"))
+        let caller = self.request.extensions().get::<Caller>().cloned();
+        caller.ok_or_else(|| Problem::new(Reason::Internal, "the request was not authenticated"))
     }
 
     /// Reads the body, within the route's size limit.
@@ -288,7 +276,7 @@ impl HttpCall {
 
     /// Returns the name and value of the header that identifies the caller to another node.
     pub fn credentials(&self) -> (String, String) {
-        let key_id = self.caller().map(|operator| operator.key_id);
+        let key_id = self.caller().map(|caller| caller.key_id);
         let authorization = header(&self.request, AUTHORIZATION.as_str()).map(str::to_owned);
         match authorization.or_else(|| Some(format!("Bearer {}", self.session()?))) {
             Some(authorization) => ("authorization".into(), authorization),
@@ -301,7 +289,7 @@ impl HttpCall {
     }
 
     fn is_write(&self) -> bool {
-        self.request.method() != actix_web::http::Method::GET
+        self.request.method() != Method::GET
     }
 
     /// Runs `work` on the main runtime. Each actix worker has its own runtime, which must not own shared connections.
@@ -315,7 +303,7 @@ impl HttpCall {
     }
 
     /// Erases the result's type, so that the task is not compiled again for each type.
-    fn run_boxed<T: Send + 'static>(&self, work: BoxFuture<'static, Answer<T>>) -> Pending<'_, Handled<T>> {
+    pub(crate) fn run_boxed<T: Send + 'static>(&self, work: BoxFuture<'static, Answer<T>>) -> Pending<'_, Handled<T>> {
         let work = async move { Ok(Box::new(work.await?) as AnyResult) };
         let handled: Pending<'_, _> = Box::pin(self.run_any(Box::pin(work)));
         Box::pin(async move {
@@ -409,10 +397,7 @@ impl HttpCall {
         if self.is_forwarded() || address.is_empty() {
             return Err(Problem::new(
                 Reason::NoLeader,
-                format!(
-                    "cannot forward the request to node {node} while the leader is changing: \
-                     try again shortly"
-                ),
+                format!("cannot forward the request to node {node} while the leader is changing: try again shortly"),
             )
             .with("node_id", node));
         }
@@ -425,9 +410,8 @@ impl HttpCall {
         let mut headers = ForwardedRequest::forwardable_headers(
             headers.filter_map(|(name, value)| Some((name.as_str(), value.to_str().ok()?))),
         );
-        headers.retain(|(name, _)| name != "idempotency-key");
+        headers.retain(|(name, _)| name != "idempotency-key" && name != "authorization");
         headers.push(("idempotency-key".into(), id_text(self.key.0)));
-        headers.retain(|(name, _)| name != "authorization");
         headers.push(self.credentials());
         if let Some(span) = self.span() {
             headers.retain(|(name, _)| name != TRACE_HEADER);
@@ -449,8 +433,7 @@ impl HttpCall {
         };
         match result {
             Ok(upstream) => {
-                let status = actix_web::http::StatusCode::from_u16(upstream.status)
-                    .unwrap_or(actix_web::http::StatusCode::BAD_GATEWAY);
+                let status = StatusCode::from_u16(upstream.status).unwrap_or(StatusCode::BAD_GATEWAY);
                 let mut response = HttpResponse::build(status);
                 for (name, value) in &upstream.headers {
                     let name = HeaderName::from_bytes(name.as_bytes());

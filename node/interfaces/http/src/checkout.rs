@@ -24,9 +24,9 @@ use onsale_payments::account::{NextAction, is_internal};
 use onsale_payments::link::Link;
 use onsale_units::url::encode_location;
 
-use crate::call::{Response, task_failed};
+use crate::call::Response;
 use crate::route_table::Handlers;
-use crate::state::AppState;
+use crate::state::{AppState, task_failed};
 
 /// The cookie that stores the shop's return URL. That URL is not sent to providers, because their requests must be
 /// reproducible from the log alone.

@@ -5,8 +5,8 @@ use actix_web::http::header::{
 };
 use onsale_api::operations::messages::emails::GetEmailPart;
 
-use crate::call::{Handled, HttpCall, Response};
-use crate::route_table::{self, Handlers};
+use crate::call::{HttpCall, Response};
+use crate::route_table::{Handlers, respond};
 
 /// An email contains text from buyers and organisers, so it is sandboxed: no scripts, no requests, and its own origin.
 const POLICY: &str = "sandbox allow-downloads; default-src 'none'; style-src 'unsafe-inline'; img-src data:; \
@@ -20,10 +20,7 @@ async fn part(call: HttpCall) -> Response {
     let (operation, request) = (call.operation::<GetEmailPart>()?, call.for_use_case()?);
     let disposition = if operation.query.attachment.is_some() { "attachment" } else { "inline" };
     let part = call.run(move |admin| async move { admin.messages.email_part(&request, operation).await });
-    let mut response = match part.await? {
-        Handled::Local(reply) => route_table::response(reply),
-        Handled::Remote(response) => response,
-    };
+    let mut response = respond(part.await?);
     for (name, value) in [
         (CONTENT_SECURITY_POLICY, POLICY),
         (CONTENT_DISPOSITION, disposition),

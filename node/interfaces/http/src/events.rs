@@ -2,7 +2,6 @@
 
 use actix_web::http::header::{ETag, EntityTag, IfNoneMatch};
 use actix_web::{HttpMessage as _, HttpResponse};
-use onsale_api::operation::Reply;
 use onsale_api::operations::events::lifecycle::{CreateEvent, GetLayout};
 use onsale_api::operations::events::products::CreateEventFromProducts;
 use onsale_api::operations::events::series::CopyEvent;
@@ -10,7 +9,7 @@ use onsale_api::problem::Problem;
 
 use crate::call::{Handled, HttpCall, Response};
 use crate::cookie::is_from_console;
-use crate::route_table::{self, Handlers};
+use crate::route_table::{Handlers, respond};
 
 pub(crate) fn handlers(handlers: &mut Handlers) {
     handlers.add::<CreateEvent>(create);
@@ -52,13 +51,6 @@ fn invited_only(call: &HttpCall) -> Result<Option<bool>, Problem> {
         Some(value) if value.as_bytes().eq_ignore_ascii_case(b"invited") => Ok(Some(true)),
         Some(value) if value.as_bytes().eq_ignore_ascii_case(b"all") => Ok(Some(false)),
         Some(_) => Err(Problem::bad_request("Onsale-Sellers: must be `invited` or `all`")),
-    }
-}
-
-fn respond(handled: Handled<Reply>) -> HttpResponse {
-    match handled {
-        Handled::Local(reply) => route_table::response(reply),
-        Handled::Remote(response) => response,
     }
 }
 

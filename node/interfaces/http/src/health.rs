@@ -53,8 +53,7 @@ fn readiness(health: Health) -> Result<Value, Problem> {
         (Some(detail), _) => detail,
         (None, true) => "the node is starting, catching up or shutting down".to_owned(),
         (None, false) => format!(
-            "replicas on this node were stopped because they diverged from the others: \
-             groups {}",
+            "replicas on this node were stopped because they diverged from the others: groups {}",
             stopped.join(", ")
         ),
     };

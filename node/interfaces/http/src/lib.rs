@@ -22,6 +22,7 @@ mod login;
 mod metrics;
 mod migration;
 mod nodes;
+#[cfg(test)]
 mod openapi;
 mod pairing;
 mod payments;
@@ -88,7 +89,7 @@ pub enum HttpFailure {
 }
 
 impl Http {
-    /// Binds the address and starts serving. HttpCall it on the main runtime, which will run the handlers' work.
+    /// Binds the address and starts serving. Call it on the main runtime, which will run the handlers' work.
     /// It also serves `decrypted`, a loopback listener for the requests of the built-in HTTPS, which never uses TLS.
     pub fn start(
         decrypted: Option<std::net::TcpListener>,

@@ -49,8 +49,7 @@ impl Topics {
         for topic in parts.filter(|topic| !topic.is_empty()) {
             let invalid = || {
                 Problem::bad_request(format!(
-                    "topics: {topic:?} is not a valid topic: use seats:ID, event:ID, \
-                     queue:ID or nodes"
+                    "topics: {topic:?} is not a valid topic: use seats:ID, event:ID, queue:ID or nodes"
                 ))
             };
             if topic == "nodes" {
@@ -76,8 +75,7 @@ impl Topics {
         if self.nodes && (caller.organiser.is_some() || !caller.role.may(Right::ReadNodes)) {
             return Err(Problem::new(
                 Reason::Forbidden,
-                "topics: nodes requires the permission nodes:read and a key that is not \
-                 limited to an organiser",
+                "topics: nodes requires the permission nodes:read and a key that is not limited to an organiser",
             ));
         }
         if self.queue && admin.node.agent_of(caller).is_some() {

@@ -1,6 +1,5 @@
 //! Handlers for `/v1/log-in` and `/oauth/token`, which exchange a password or an API key for an access token.
 
-use std::sync::Arc;
 use std::time::Duration;
 
 use actix_web::http::header::{AUTHORIZATION, CACHE_CONTROL};
@@ -13,7 +12,7 @@ use onsale_api::problem::Problem;
 use onsale_api::responses::LoggedIn;
 use onsale_api::text::time_text;
 
-use crate::call::{Body, Response, task_failed};
+use crate::call::{Body, Response};
 use crate::route_table::Handlers;
 use crate::state::AppState;
 
@@ -30,10 +29,9 @@ async fn log_in(app: Data<AppState>, Body(body): Body) -> Response {
     // The error must not quote the body, which contains a password.
     let LogIn { name, password, code } = serde_json::from_slice(&body)
         .map_err(|_| Problem::bad_request("body: must be {\"name\": …, \"password\": …}"))?;
-    let team = Arc::clone(&app.admin.team);
     let work =
-        app.runtime.spawn(async move { team.log_in(&name, password, code.as_deref(), SESSION_TTL, false).await });
-    let (token, ends_ms) = work.await.map_err(task_failed)??;
+        app.run(|admin| async move { admin.team.log_in(&name, password, code.as_deref(), SESSION_TTL, false).await });
+    let (token, ends_ms) = work.await??;
     Ok(no_store().json(LoggedIn { token, ends_at: time_text(ends_ms) }))
 }
 
@@ -49,9 +47,8 @@ async fn exchange(request: HttpRequest, app: Data<AppState>, Body(body): Body) -
     let header = request.headers().get(AUTHORIZATION);
     let authorization = header.and_then(|value| value.to_str().ok());
     let (client_id, secret) = authorization.and_then(parse_basic).unwrap_or((grant.client_id, grant.client_secret));
-    let team = Arc::clone(&app.admin.team);
-    let work = app.runtime.spawn(async move { team.exchange(&client_id, &secret, OAUTH_TTL).await });
-    match work.await.map_err(task_failed)? {
+    let work = app.run(|admin| async move { admin.team.exchange(&client_id, &secret, OAUTH_TTL).await });
+    match work.await? {
         Ok((token, ends_ms)) => {
             let expires_in = ends_ms.saturating_sub(app.admin.node.now_ms()) / 1000;
             Ok(no_store().json(Granted { access_token: token, token_type: "Bearer", expires_in }))

@@ -34,8 +34,7 @@ impl HttpMetrics {
         let seconds = HistogramVec::new(
             HistogramOpts::new(
                 "onsale_http_call_seconds",
-                "Time from receiving an HTTP request's headers until the response headers \
-                 are ready.",
+                "Time from receiving an HTTP request's headers until the response headers are ready.",
             )
             .buckets(BUCKETS_S.to_vec()),
             &["route"],

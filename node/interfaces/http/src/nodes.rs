@@ -1,14 +1,12 @@
 //! Handlers for a node that joins the cluster, which has an invitation or a certificate instead of a key.
 
-use std::sync::Arc;
-
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::operations::platform::nodes::{AcceptInvitation, AddNode};
 use onsale_api::problem::{Problem, Reason};
 use onsale_cluster::components::ClientIdentity;
 
-use crate::call::{Handled, HttpCall, Response, task_failed};
+use crate::call::{Handled, HttpCall, Response};
 use crate::route_table::Handlers;
 use crate::state::AppState;
 
@@ -36,8 +34,6 @@ async fn join(call: HttpCall) -> Response {
 /// Returns an invitation once, without authentication. Only the invitation's secret can decrypt its contents.
 async fn accept(request: HttpRequest, app: Data<AppState>) -> Response {
     let id = request.match_info().get("id").unwrap_or("").to_owned();
-    let admin = Arc::clone(&app.admin);
-    let take = async move { admin.platform.take_invitation(id).await };
-    let invitation = app.runtime.spawn(take).await.map_err(task_failed)??;
+    let invitation = app.run(|admin| async move { admin.platform.take_invitation(id).await }).await??;
     Ok(HttpResponse::Ok().content_type("application/octet-stream").body(invitation))
 }

@@ -1,11 +1,11 @@
 //! Generates the OpenAPI 3.1 document from the declared operations.
-//! `node/interfaces/http/openapi.json` is the checked-in copy.
+//! Only tests run this: a node serves the checked-in copy, `node/interfaces/http/openapi.json`.
 
-#[cfg(test)]
 mod additions;
 mod generators;
-#[cfg(test)]
 mod manual;
+
+use std::sync::LazyLock;
 
 use onsale_api::operation::{Description, Docs};
 use onsale_api::operations;
@@ -31,10 +31,8 @@ struct Schemas {
     outputs: SchemaGenerator,
 }
 
-/// Returns the document as it is published.
-pub(crate) fn text() -> String {
-    generators::publish(document())
-}
+/// The document as it is published.
+static OPENAPI: LazyLock<String> = LazyLock::new(|| generators::publish(document()));
 
 fn document() -> Value {
     let settings_at =
@@ -44,10 +42,10 @@ fn document() -> Value {
         outputs: settings_at(SCHEMAS).for_serialize().into_generator(),
     };
     let (mut paths, mut tags) = (json!({}), Vec::new());
-    for (tag, route) in operations::all() {
+    for (route, docs) in operations::documented() {
         let method = route.method.to_lowercase();
-        paths[route.path][&method] = operation(tag, &route, &mut schemas);
-        tags.push(json!({ "name": tag }));
+        paths[route.path][&method] = operation(&route, &docs, &mut schemas);
+        tags.push(json!({ "name": docs.tag }));
     }
     tags.dedup();
     let problem = schemas.outputs.subschema_for::<Problem>();
@@ -72,8 +70,7 @@ fn document() -> Value {
             "parameters": { "IdempotencyKey": {
                 "name": "Idempotency-Key",
                 "in": "header",
-                "description": "A UUIDv7. A sale command that is retried with the same key takes effect only \
-                     once.",
+                "description": "A UUIDv7. A sale command that is retried with the same key takes effect only once.",
                 "schema": { "type": "string", "pattern": "^[0-9a-f]{8}-[0-9a-f]{4}-7[0-9a-f]{3}-[0-9a-f]{4}-[0-9a-f]{12}$" },
             } },
             "responses": { "Problem": {
@@ -87,13 +84,13 @@ fn document() -> Value {
     document
 }
 
-fn operation(tag: &str, route: &Description, schemas: &mut Schemas) -> Value {
-    let Docs { bodies, responses, .. } = &route.docs;
+fn operation(route: &Description, docs: &Docs, schemas: &mut Schemas) -> Value {
+    let Docs { tag, summary, bodies, responses, events, .. } = docs;
     let mut operation = json!({
         "operationId": operation_id(route.method, route.path),
         "tags": [tag],
-        "summary": route.summary,
-        "parameters": parameters(route, &mut schemas.inputs),
+        "summary": summary,
+        "parameters": parameters(route, docs, &mut schemas.inputs),
         "responses": { "default": { "$ref": "#/components/responses/Problem" } },
     });
     match route.policy {
@@ -116,7 +113,7 @@ fn operation(tag: &str, route: &Description, schemas: &mut Schemas) -> Value {
         response["description"] = if *status < 400 { "Success." } else { "Error." }.into();
         response["content"][media]["schema"] = schema;
     }
-    for (event, generate) in &route.docs.events {
+    for (event, generate) in events {
         operation["x-events"][event] = generate(&mut schemas.outputs).into();
     }
     if responses.is_empty() {
@@ -132,7 +129,7 @@ fn operation_id(method: &str, path: &str) -> String {
     method.to_lowercase() + &words
 }
 
-fn parameters(route: &Description, inputs: &mut SchemaGenerator) -> Vec<Value> {
+fn parameters(route: &Description, docs: &Docs, inputs: &mut SchemaGenerator) -> Vec<Value> {
     let in_path = route.path.split('/').filter_map(|segment| segment.strip_prefix('{')?.strip_suffix('}'));
     let in_path = in_path.map(|name| {
         let schema = match name {
@@ -149,7 +146,7 @@ fn parameters(route: &Description, inputs: &mut SchemaGenerator) -> Vec<Value> {
         json!({ "name": name, "in": "path", "required": true, "schema": schema })
     });
     let mut parameters: Vec<Value> = in_path.collect();
-    let query = route.docs.query.map(|generate| Value::from(generate(inputs))).unwrap_or_default();
+    let query = docs.query.map(|generate| Value::from(generate(inputs))).unwrap_or_default();
     for (name, schema) in query["properties"].as_object().into_iter().flatten() {
         let required = query["required"].as_array().is_some_and(|names| names.contains(&json!(name)));
         let mut parameter =
@@ -201,7 +198,6 @@ mod tests {
     use std::fs;
 
     use super::*;
-    use crate::routes::OPENAPI;
 
     const CHECKED_IN: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/openapi.json");
 

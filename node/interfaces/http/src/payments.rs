@@ -12,9 +12,9 @@ use onsale_payments::account::wire::Message;
 use onsale_payments::signature::standard::Headers;
 use tokio::time::Instant;
 
-use crate::call::{Body, Response, task_failed};
+use crate::call::{Body, Response};
 use crate::route_table::Handlers;
-use crate::state::AppState;
+use crate::state::{AppState, task_failed};
 
 /// Providers have no API key. They sign each webhook instead.
 pub(crate) const WEBHOOK_PATH: &str = ReceivePaymentWebhook::PATH;

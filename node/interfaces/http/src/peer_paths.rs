@@ -33,7 +33,7 @@ mod tests {
 
     #[test]
     fn former_paths_lead_to_routes_without_shadowing_any() {
-        let paths = Vec::from_iter(onsale_api::operations::all().map(|(_, operation)| operation.path));
+        let paths = Vec::from_iter(onsale_api::operations::all().map(|operation| operation.path));
         for (former, current) in ROUTES {
             assert_eq!(current_path(former).as_deref(), Some(current));
             assert!(paths.contains(&current), "{current}");

@@ -1,14 +1,9 @@
-//! The middleware that keeps sales and doors closed until a recovery has finished.
+//! Keeps sales and doors closed until a recovery has finished.
 
-use actix_web::body::{BoxBody, MessageBody};
-use actix_web::dev::{ServiceRequest, ServiceResponse};
+use actix_web::dev::ServiceRequest;
 use actix_web::http::Method;
-use actix_web::middleware::Next;
-use actix_web::web::Data;
-use actix_web::{Error, ResponseError as _};
 use onsale_api::problem::{Problem, Reason};
-
-use crate::state::AppState;
+use onsale_platform::Subjects;
 
 /// The subjects below `/v1` that can be changed meanwhile: signing in, and repairing the cluster.
 const SERVED: [&str; 16] = [
@@ -30,19 +25,10 @@ const SERVED: [&str; 16] = [
     "upgrade",
 ];
 
-pub(crate) async fn refuse_requests(
-    request: ServiceRequest,
-    next: Next<impl MessageBody + 'static>,
-) -> Result<ServiceResponse<BoxBody>, Error> {
-    let app = request.app_data::<Data<AppState>>();
+pub(crate) fn refusal(admin: &Subjects, request: &ServiceRequest) -> Option<Problem> {
+    let notice = admin.platform.recovery_notice()?;
     // The router matches the decoded path.
-    if let Some(notice) = app.and_then(|app| app.admin.platform.recovery_notice())
-        && !is_served(request.method(), request.match_info().as_str())
-    {
-        let response = Problem::new(Reason::NotReady, notice).error_response();
-        return Ok(request.into_response(response));
-    }
-    Ok(next.call(request).await?.map_into_boxed_body())
+    (!is_served(request.method(), request.match_info().as_str())).then(|| Problem::new(Reason::NotReady, notice))
 }
 
 /// Staff can read everything but a door's lists, with which an offline scanner would admit refunded tickets.

@@ -35,7 +35,7 @@ impl Handlers {
 
     /// Panics unless each operation has either a route or a handler.
     pub fn assert_complete_with(&self, routes: &RouteMap) {
-        for (_, operation) in operations::all() {
+        for operation in operations::all() {
             let key = (operation.method, operation.path);
             assert!(routes.contains_key(&key) != self.0.contains_key(&key), "{key:?} needs one use case or handler");
         }
@@ -44,7 +44,7 @@ impl Handlers {
     /// Registers every operation. `resource` creates the resource for a path, with its fallback for other methods.
     pub fn configure(mut self, config: &mut ServiceConfig, resource: fn(&str) -> Resource) {
         let mut by_path: BTreeMap<_, (Policies, Vec<Route>)> = BTreeMap::new();
-        for (_, operation) in operations::all() {
+        for operation in operations::all() {
             let key = (operation.method, operation.path);
             let method = Method::from_bytes(operation.method.as_bytes()).expect("is an HTTP method");
             let route = self.0.remove(&key).unwrap_or_else(|| guarded(Rc::new(move |call| Box::pin(run(call, key)))));
@@ -69,10 +69,14 @@ fn guarded(handler: AnyHandler) -> Route {
 async fn run(call: HttpCall, key: (&'static str, &'static str)) -> Response {
     let route = call.app.routes.get(&key).ok_or_else(|| Problem::new(Reason::Internal, "the route has no use case"))?;
     let work = route(&call.incoming(), call.for_use_case()?)?;
-    Ok(match call.run(|_| work).await? {
+    call.run_boxed(work).await.map(respond)
+}
+
+pub(crate) fn respond(handled: Handled<Reply>) -> HttpResponse {
+    match handled {
         Handled::Local(reply) => response(reply),
         Handled::Remote(response) => response,
-    })
+    }
 }
 
 pub(crate) fn response(reply: Reply) -> HttpResponse {

@@ -1,8 +1,8 @@
 //! Assembles the router, with the middleware that counts, logs and traces each request.
 
-use std::sync::{Arc, LazyLock};
+use std::sync::Arc;
 
-use actix_web::body::MessageBody;
+use actix_web::body::{BoxBody, MessageBody};
 use actix_web::dev::{ServiceRequest, ServiceResponse};
 use actix_web::http::StatusCode;
 use actix_web::http::header::{ALLOW, ContentType, HeaderName, HeaderValue};
@@ -21,7 +21,7 @@ use tokio::time::Instant;
 use crate::policy::allowed_methods;
 use crate::route_table::Handlers;
 use crate::state::AppState;
-use crate::{console, health, openapi, payments};
+use crate::{console, fence, health, migration, payments, recovery};
 
 /// Returns the operations that need more of HTTP than a use case sees.
 pub(crate) fn handlers() -> Handlers {
@@ -47,9 +47,7 @@ pub(crate) fn handlers() -> Handlers {
 pub fn configure(config: &mut ServiceConfig) {
     // Probes and pages need no key, and are not part of the API.
     let scope = web::scope("")
-        .wrap(from_fn(crate::recovery::refuse_requests))
-        .wrap(from_fn(crate::migration::refuse_requests))
-        .wrap(from_fn(crate::fence::refuse_requests))
+        .wrap(from_fn(refuse_if_unavailable))
         .wrap(from_fn(observe))
         .service(get_or_head("/", |route| route.to(console::page)))
         .service(get_or_head("/healthz", |route| route.to(health::alive)))
@@ -90,6 +88,19 @@ async fn wrong_method(request: HttpRequest) -> HttpResponse {
     response
 }
 
+/// Refuses what the node cannot serve without the right to sell, or during a migration or a recovery.
+async fn refuse_if_unavailable(
+    request: ServiceRequest,
+    next: Next<impl MessageBody + 'static>,
+) -> Result<ServiceResponse<BoxBody>, Error> {
+    let checks = [fence::refusal, migration::refusal, recovery::refusal];
+    let app = request.app_data::<web::Data<AppState>>();
+    if let Some(problem) = app.and_then(|app| checks.iter().find_map(|check| check(&app.admin, &request))) {
+        return Ok(request.into_response(problem.error_response()));
+    }
+    Ok(next.call(request).await?.map_into_boxed_body())
+}
+
 /// Counts each call, and logs each that may have changed something.
 async fn observe(
     mut request: ServiceRequest,
@@ -117,12 +128,12 @@ async fn observe(
     }
     if method != "GET"
         && route != RedeemTicket::PATH
-        && let Some(operator) = request.extensions().get::<Caller>()
+        && let Some(caller) = request.extensions().get::<Caller>()
     {
         tracing::info!(
             target: STAFF_ACTIONS_TARGET,
-            operator = operator.key_id,
-            role = operator.role.name(),
+            operator = caller.key_id,
+            role = caller.role.name(),
             method,
             path = request.path(),
             status,
@@ -179,10 +190,8 @@ pub(crate) fn method_label(method: &str, status: u16) -> &'static str {
     }
 }
 
-pub(crate) static OPENAPI: LazyLock<String> = LazyLock::new(openapi::text);
-
 async fn describe() -> HttpResponse {
-    HttpResponse::Ok().content_type(ContentType::json()).body(OPENAPI.as_str())
+    HttpResponse::Ok().content_type(ContentType::json()).body(include_str!("../openapi.json"))
 }
 
 #[cfg(test)]

@@ -6,7 +6,7 @@ use onsale_api::operations::team::second_factor::{
     CreateSecondFactorSecret, DisableSecondFactor, EnrolSecondFactor, RemoveSecondFactor,
 };
 
-use crate::call::{Body, Response, credential, task_failed};
+use crate::call::{Body, Response, credential};
 use crate::cookie::check_csrf;
 use crate::login::no_store;
 use crate::route_table::Handlers;
@@ -27,16 +27,16 @@ async fn new_secret(request: HttpRequest, app: Data<AppState>) -> Response {
 
 async fn set(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let body = secret_body(&request, &body, "`secret` and `new_code`")?;
-    let (team, token) = (app.admin.team.clone(), credential(&request, &app.admin)?);
-    let work = app.runtime.spawn(async move { team.set_second_factor(&token, body).await });
-    let ((token, _), codes) = work.await.map_err(task_failed)??;
+    let token = credential(&request, &app.admin)?;
+    let work = app.run(|admin| async move { admin.team.set_second_factor(&token, body).await });
+    let ((token, _), codes) = work.await??;
     Ok(with_cookie(&request, &app.admin, &token)?.json(codes))
 }
 
 async fn remove(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let RemoveSecondFactor { code } = secret_body(&request, &body, "`code`")?;
-    let (team, token) = (app.admin.team.clone(), credential(&request, &app.admin)?);
-    let work = app.runtime.spawn(async move { team.remove_second_factor(&token, code.as_deref()).await });
-    let (token, _) = work.await.map_err(task_failed)??;
+    let token = credential(&request, &app.admin)?;
+    let (token, _) =
+        app.run(|admin| async move { admin.team.remove_second_factor(&token, code.as_deref()).await }).await??;
     session_response(&request, &app.admin, &token)
 }

@@ -1,8 +1,6 @@
 //! Handlers for browser sessions. The token is stored in a cookie, which scripts cannot read, and which downloads and
 //! event streams send without a custom header.
 
-use std::sync::Arc;
-
 use actix_web::http::header::{HeaderValue, SET_COOKIE};
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse, HttpResponseBuilder, ResponseError as _};
@@ -15,7 +13,7 @@ use onsale_auth::role::{Right, Role};
 use onsale_platform::Subjects;
 use serde::de::DeserializeOwned;
 
-use crate::call::{Body, HttpCall, Response, credential, task_failed};
+use crate::call::{Body, HttpCall, Response, credential};
 use crate::cookie::{check_csrf, session_token};
 use crate::login::{SESSION_TTL, no_store};
 use crate::route_table::Handlers;
@@ -62,13 +60,10 @@ pub(crate) fn secret_body<T: DeserializeOwned>(request: &HttpRequest, body: &[u8
 }
 
 async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
-    check_csrf(&request)?;
-    // The error must not quote the body, which contains a secret.
-    let invalid = || Problem::bad_request("body: must contain one of: `key`; `name` with `password`; `link`");
-    let form: SignIn = serde_json::from_slice(&body).map_err(|_| invalid())?;
-    let team = Arc::clone(&app.admin.team);
-    let work = app.runtime.spawn(async move {
-        let code = form.code.as_deref();
+    const FIELDS: &str = "one of: `key`; `name` with `password`; `link`";
+    let form: SignIn = secret_body(&request, &body, FIELDS)?;
+    let work = app.run(|admin| async move {
+        let (team, code) = (&admin.team, form.code.as_deref());
         match (form.key, form.name, form.password, form.link, form.challenge) {
             (Some(key), None, None, None, None) => team.session_by_key(key.trim(), SESSION_TTL).await,
             (None, Some(name), Some(password), None, None) => {
@@ -76,10 +71,10 @@ async fn sign_in(request: HttpRequest, app: Data<AppState>, Body(body): Body) ->
             }
             (None, None, None, Some(link), None) => team.session_by_link(&link, SESSION_TTL).await,
             (None, None, None, None, Some(challenge)) => team.session_by_challenge(&challenge, code, SESSION_TTL).await,
-            _ => Err(invalid()),
+            _ => Err(Problem::bad_request(format!("body: must contain {FIELDS}"))),
         }
     });
-    let (token, _) = work.await.map_err(task_failed)??;
+    let (token, _) = work.await??;
     session_response(&request, &app.admin, &token)
 }
 
@@ -111,9 +106,8 @@ pub fn with_cookie(request: &HttpRequest, admin: &Subjects, token: &str) -> Resu
 
 async fn confirm(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let ConfirmPassword { password } = secret_body(&request, &body, "`password`")?;
-    let (team, token) = (Arc::clone(&app.admin.team), credential(&request, &app.admin)?);
-    let work = app.runtime.spawn(async move { team.confirm_password(&token, password).await });
-    let (token, _) = work.await.map_err(task_failed)??;
+    let token = credential(&request, &app.admin)?;
+    let (token, _) = app.run(|admin| async move { admin.team.confirm_password(&token, password).await }).await??;
     session_response(&request, &app.admin, &token)
 }
 
@@ -125,9 +119,9 @@ async fn sign_out(request: HttpRequest, app: Data<AppState>) -> Response {
     check_csrf(&request)?;
     let mut response = HttpResponse::NoContent().finish();
     if let Some(token) = session_token(&request, &app.admin) {
-        let (team, token) = (Arc::clone(&app.admin.team), token.to_owned());
-        let work = app.runtime.spawn(async move { team.end_session(&token).await });
-        if let Err(problem) = work.await.map_err(task_failed)? {
+        let token = token.to_owned();
+        let work = app.run(|admin| async move { admin.team.end_session(&token).await });
+        if let Err(problem) = work.await? {
             response = problem.error_response();
         }
     }

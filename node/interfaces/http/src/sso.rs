@@ -8,7 +8,7 @@ use onsale_api::operations::team::sso::{BeginSignOn, CompleteSignOn, ListSignOnO
 use onsale_api::problem::Problem;
 use onsale_api::profile::OrganiserQuery;
 
-use crate::call::{Body, Response, task_failed};
+use crate::call::{Body, Response};
 use crate::login::{SESSION_TTL, no_store};
 use crate::route_table::Handlers;
 use crate::session::{secret_body, session_response};
@@ -26,10 +26,9 @@ async fn options(request: HttpRequest, app: Data<AppState>) -> Response {
 }
 
 async fn start(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
-    let team = app.admin.team.clone();
     let body = secret_body(&request, &body, "`provider` and `console_url`")?;
-    let work = app.runtime.spawn(async move { team.start_sign_on(body).await });
-    Ok(no_store().json(work.await.map_err(task_failed)??))
+    let work = app.run(|admin| async move { admin.team.start_sign_on(body).await });
+    Ok(no_store().json(work.await??))
 }
 
 /// Hands the provider's response to the console, which has the attempt's secret. The relative URL suits any proxy.
@@ -41,8 +40,7 @@ pub(crate) async fn callback(request: HttpRequest) -> HttpResponse {
 }
 
 async fn finish(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
-    let team = app.admin.team.clone();
     let body = secret_body(&request, &body, "`start`, `secret` and `response`")?;
-    let work = app.runtime.spawn(async move { team.finish_sign_on(body, SESSION_TTL).await });
-    session_response(&request, &app.admin, &work.await.map_err(task_failed)??.0)
+    let work = app.run(|admin| async move { admin.team.finish_sign_on(body, SESSION_TTL).await });
+    session_response(&request, &app.admin, &work.await??.0)
 }

@@ -1,13 +1,17 @@
 //! The state that all workers of the HTTP server share.
 
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::any::Any;
+use std::sync::{Arc, Mutex, OnceLock};
 
+use futures::future::BoxFuture;
 use onsale_admin::routes::RouteMap;
+use onsale_api::problem::{Problem, Reason};
 use onsale_auth::RateLimit;
 use onsale_auth::shares::TenantSemaphore;
 use onsale_core::ids::IdempotencyKey;
 use onsale_engine::trace::Tracer;
 use onsale_platform::Subjects;
+use onsale_units::lock;
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 use tokio::runtime::Handle;
@@ -21,6 +25,14 @@ const FEEDS_MAX: usize = 256;
 
 /// The recorded calls that one key of an organiser can make in an hour on one node.
 const RECORDED_CALLS_PER_HOUR: u32 = 10_000;
+
+pub(crate) type AnyResult = Box<dyn Any + Send>;
+
+/// Converts the panic of a spawned task into an error for the caller.
+pub(crate) fn task_failed(_: tokio::task::JoinError) -> Problem {
+    let detail = "the request failed unexpectedly: check the node's log";
+    Problem::new(Reason::Internal, detail)
+}
 
 pub struct AppState {
     pub(crate) admin: Arc<Subjects>,
@@ -66,13 +78,26 @@ impl AppState {
         })
     }
 
+    /// Runs the work of a request without a key on the main runtime. Fails if it panics.
+    pub(crate) async fn run<T, F>(&self, work: impl FnOnce(Arc<Subjects>) -> F) -> Result<T, Problem>
+    where
+        T: Send + 'static,
+        F: Future<Output = T> + Send + 'static,
+    {
+        let work = work(Arc::clone(&self.admin));
+        // With its type erased, the task is compiled only once.
+        let work: BoxFuture<'static, AnyResult> = Box::pin(async move { Box::new(work.await) as AnyResult });
+        let result = self.runtime.spawn(work).await.map_err(task_failed)?;
+        Ok(*result.downcast().expect("it was boxed as a T"))
+    }
+
     pub(crate) fn texts(&self) -> &Texts {
         self.texts.get_or_init(|| Texts::new(self.admin.node.translations()))
     }
 
     /// Generates a UUIDv7 idempotency key.
     pub(crate) fn make_key(&self) -> IdempotencyKey {
-        let random: [u8; 10] = self.rng.lock().unwrap_or_else(PoisonError::into_inner).random();
+        let random: [u8; 10] = lock(&self.rng).random();
         let key = uuid::Builder::from_unix_timestamp_millis(self.admin.node.confirmed_ms(), &random);
         IdempotencyKey(key.into_uuid().as_u128())
     }

@@ -1,11 +1,13 @@
 //! Handlers for setting and resetting a password, which need no session.
 
+use std::sync::Arc;
+
 use actix_web::web::Data;
 use actix_web::{HttpRequest, HttpResponse};
 use onsale_api::operations::team::members::{ChangePassword, ReadPasswordLink, RequestPasswordReset};
 use onsale_api::team::{PasswordLink, SetPassword};
 
-use crate::call::{Body, Response, task_failed};
+use crate::call::{Body, Response};
 use crate::login::{SESSION_TTL, no_store};
 use crate::route_table::Handlers;
 use crate::session::{secret_body, session_response};
@@ -20,9 +22,7 @@ pub(crate) fn handlers(handlers: &mut Handlers) {
 async fn set_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
     let expected = "`new_password`, and either `token` or `name` with `password`";
     let body: SetPassword = secret_body(&request, &body, expected)?;
-    let team = app.admin.team.clone();
-    let work = app.runtime.spawn(async move { team.set_password(body, SESSION_TTL).await });
-    let (token, _) = work.await.map_err(task_failed)??;
+    let (token, _) = app.run(|admin| async move { admin.team.set_password(body, SESSION_TTL).await }).await??;
     session_response(&request, &app.admin, &token)
 }
 
@@ -32,7 +32,7 @@ async fn read_link(request: HttpRequest, app: Data<AppState>, Body(body): Body) 
 }
 
 async fn forgot_password(request: HttpRequest, app: Data<AppState>, Body(body): Body) -> Response {
-    let (team, body) = (app.admin.team.clone(), secret_body(&request, &body, "`email`")?);
-    app.runtime.spawn(async move { team.forgot_password(body) }).await.map_err(task_failed)??;
+    let body = secret_body(&request, &body, "`email`")?;
+    app.run(|admin| async move { Arc::clone(&admin.team).forgot_password(body) }).await??;
     Ok(HttpResponse::NoContent().finish())
 }

@@ -2,10 +2,11 @@
 
 use std::collections::HashMap;
 use std::net::{IpAddr, SocketAddr};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use hyper::HeaderMap;
 use ipnet::IpNet;
+use onsale_units::lock;
 
 use crate::config::Config;
 
@@ -60,7 +61,7 @@ impl ConnectionGuard {
 
     /// Also returns how many connections the client now has.
     fn new(all: Arc<OpenConnections>, client: [u8; 16]) -> (ConnectionGuard, u32) {
-        let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = lock(&all.0);
         let count = counts.entry(client).or_default();
         *count += 1;
         (ConnectionGuard(all.clone(), client), *count)
@@ -70,7 +71,7 @@ impl ConnectionGuard {
 impl Drop for ConnectionGuard {
     fn drop(&mut self) {
         let ConnectionGuard(all, client) = &*self;
-        let mut counts = all.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut counts = lock(&all.0);
         if let Some(count @ 2..) = counts.remove(client) {
             counts.insert(*client, count - 1);
         }

@@ -28,22 +28,15 @@ const TICKETS_MAX: usize = 100;
 const NAME_MAX: usize = 100;
 
 pub fn routes(routes: &mut Routes) {
-    routes.get("/o/{token}/return", refund::page);
-    routes.post("/o/{token}/return", refund::page);
-    routes.get("/o/{token}/exchange", exchange::choose);
-    routes.post("/o/{token}/exchange", exchange::choose);
-    routes.get("/o/{token}/exchange/{proposal}", exchange::confirm);
-    routes.post("/o/{token}/exchange/{proposal}", exchange::confirm);
-    routes.get("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
-    routes.post("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
-    routes.get("/o/{token}/give", gift::page);
-    routes.post("/o/{token}/give", gift::page);
+    routes.get_and_post("/o/{token}/return", refund::page);
+    routes.get_and_post("/o/{token}/exchange", exchange::choose);
+    routes.get_and_post("/o/{token}/exchange/{proposal}", exchange::confirm);
+    routes.get_and_post("/o/{token}/exchange-date/{choice}", exchange::confirm_date);
+    routes.get_and_post("/o/{token}/give", gift::page);
     routes.post("/o/{token}/recall", gift::recall);
-    routes.get("/o/{token}/resell", resell::page);
-    routes.post("/o/{token}/resell", resell::page);
+    routes.get_and_post("/o/{token}/resell", resell::page);
     routes.public("/e/{event}/resale", 1, offers::list);
-    routes.get("/e/{event}/resale/{ticket}", offers::page);
-    routes.post("/e/{event}/resale/{ticket}", offers::page);
+    routes.get_and_post("/e/{event}/resale/{ticket}", offers::page);
     routes.get("/deal/{token}", deal::outcome);
 }
 
@@ -185,13 +178,13 @@ impl<'a> OrderChange<'a> {
 }
 
 /// Renders the amounts that are not zero, and their total.
-fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], (name, total): (&str, i64)) -> Markup {
+fn totals(cx: &Context, sale: &Sale, rows: &[(&str, i64)], label: &str, total: i64) -> Markup {
     html! {
         dl.totals {
             @for (name, amount) in rows.iter().filter(|(_, amount)| *amount != 0) {
                 div { dt { (name) } dd { @if *amount < 0 { "−" } (sale.money(cx, amount.abs())) } }
             }
-            div.total { dt { (name) } dd id="quoted" { (sale.money(cx, total)) } }
+            div.total { dt { (label) } dd id="quoted" { (sale.money(cx, total)) } }
         }
     }
 }

@@ -29,10 +29,8 @@ impl Default for SlowLane {
 }
 
 pub fn routes(routes: &mut Routes) {
-    routes.get("/subscribe/{token}", confirm);
-    routes.post("/subscribe/{token}", confirm);
-    routes.get("/unsubscribe/{token}", withdraw);
-    routes.post("/unsubscribe/{token}", withdraw);
+    routes.get_and_post("/subscribe/{token}", confirm);
+    routes.get_and_post("/unsubscribe/{token}", withdraw);
     routes.post(ONE_CLICK, one_click);
     routes.get("/orders/subscriptions", list);
 }

@@ -2,11 +2,12 @@
 
 use std::fmt::{Display, Write as _};
 use std::ops::Deref;
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use bytes::Bytes;
 use hyper::{HeaderMap, Uri};
+use onsale_units::lock;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
@@ -221,8 +222,4 @@ impl Context {
     pub(crate) fn is_https(&self) -> bool {
         self.origin().starts_with("https:")
     }
-}
-
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

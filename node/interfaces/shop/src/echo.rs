@@ -7,8 +7,7 @@ use crate::prelude::*;
 use crate::{address, preview, token};
 
 pub fn routes(routes: &mut Routes) {
-    routes.get("/e/{event}/preview/{token}/{name}", echo);
-    routes.post("/e/{event}/preview/{token}/{name}", echo);
+    routes.get_and_post("/e/{event}/preview/{token}/{name}", echo);
 }
 
 async fn echo(cx: Context) -> Reply {

@@ -6,8 +6,7 @@ use crate::prelude::*;
 use crate::voucher;
 
 pub fn routes(routes: &mut Routes) {
-    routes.get("/e/{event}/gift-card", page);
-    routes.post("/e/{event}/gift-card", page);
+    routes.get_and_post("/e/{event}/gift-card", page);
 }
 
 async fn page(cx: Context) -> Reply {

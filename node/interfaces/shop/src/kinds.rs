@@ -30,13 +30,11 @@ const ROUNDING: i64 = 2;
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/places", page);
     routes.post("/e/{event}/places", |cx| with_current_prices(cx, page));
-    routes.get("/o/{token}/add-ons", add_ons::page);
-    routes.post("/o/{token}/add-ons", add_ons::page);
+    routes.get_and_post("/o/{token}/add-ons", add_ons::page);
     routes.get("/e/{event}/season", season::page);
     routes.post("/e/{event}/season", |cx| with_current_prices(cx, season::page));
     routes.public("^/season-seats/{event}", 1, season::map::seats_file);
-    routes.get("/e/{event}/renew/{code}", season::renewal::page);
-    routes.post("/e/{event}/renew/{code}", season::renewal::page);
+    routes.get_and_post("/e/{event}/renew/{code}", season::renewal::page);
 }
 
 /// Returns the picker of an event, or `None` if the seat picker suits it.

@@ -50,8 +50,7 @@ impl Language {
     /// Returns an organiser's languages, of which the first is its default. Without a choice that this instance can
     /// serve, they are all that have texts for the shop.
     pub fn offered(profile: &Profile) -> Vec<Language> {
-        let chosen = profile.languages.iter();
-        let mut offered: Vec<_> = chosen.filter_map(|tag| Language::from_code(tag)).collect();
+        let mut offered: Vec<_> = profile.languages.iter().filter_map(|tag| Language::from_code(tag)).collect();
         if offered.is_empty() {
             let translated = languages().all().iter().filter(|it| it.is_translated());
             offered.extend(translated.map(Language));

@@ -3,9 +3,10 @@
 
 use std::collections::HashMap;
 use std::hash::{BuildHasher as _, RandomState};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
+use onsale_units::lock;
 use tokio::time::Instant;
 
 /// The number of keys that each limit remembers, in about 2 MB.
@@ -47,7 +48,7 @@ impl Limiter {
         let period = limit.period.as_micros() as i64;
         let interval = period / i64::from(limit.count.max(1)) / i64::from(self.factor);
         let key = self.hasher.hash_one(key);
-        let mut tables = self.tables.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut tables = lock(&self.tables);
         let table = tables.entry(limit.name).or_default();
         let before = table.get(&key).map_or(now, |full_at| now.max(*full_at));
         let full_at = before.saturating_add(interval.saturating_mul(cost));

@@ -214,8 +214,7 @@ impl Sale {
 
     /// Returns whether every ticket on public sale costs nothing.
     pub fn is_free(&self) -> bool {
-        let categories = self.offer.categories.iter();
-        let mut prices = categories.flat_map(|it| &it.prices).peekable();
+        let mut prices = self.offer.categories.iter().flat_map(|it| &it.prices).peekable();
         prices.peek().is_some() && prices.all(|it| it.total == 0 && it.sections.iter().all(|it| it.total == 0))
     }
 
@@ -275,8 +274,7 @@ pub(crate) fn picture_path(event_id: u64, upload_id: &str) -> String {
 
 /// Lists each category with its all-in prices, what is left of it, and the next price rise.
 pub(crate) fn price_table(cx: &Context, sale: &Sale) -> Markup {
-    let categories = sale.offer.categories.iter();
-    let priced = categories.filter(|category| !category.prices.is_empty());
+    let priced = sale.offer.categories.iter().filter(|category| !category.prices.is_empty());
     let order_fees = priced.clone().map(|category| category.prices[0].order_fees);
     let order_fee = order_fees.max().unwrap_or(0);
     html! {
@@ -341,8 +339,7 @@ fn category_row(cx: &Context, sale: &Sale, category: &api::CategoryOffer) -> Mar
 fn price_rise(cx: &Context, sale: &Sale, price: &api::AllInPrice) -> Option<String> {
     let time = |at_ms: u64| cx.date_time(at_ms, &sale.event.time_zone);
     let Some(tier) = &price.tier else {
-        let mut types = sale.offer.ticket_types.iter();
-        let kind = types.find(|kind| kind.ticket_type == price.ticket_type)?;
+        let kind = sale.offer.ticket_types.iter().find(|kind| kind.ticket_type == price.ticket_type)?;
         let name = sale.type_name(cx, &kind.ticket_type);
         return (kind.until_ms > 0).then(|| cx.tf("offer.until", &[("name", &name), ("time", &time(kind.until_ms))]));
     };

@@ -257,8 +257,7 @@ impl Order {
     }
 
     pub fn actions(&self, place: u32) -> api::TicketActions {
-        let mut tickets = self.details.tickets.iter();
-        let actions = tickets.find(|ticket| ticket.place == place);
+        let actions = self.details.tickets.iter().find(|ticket| ticket.place == place);
         actions.cloned().unwrap_or_default()
     }
 
@@ -324,10 +323,10 @@ pub(crate) fn seat_name(
     event: &api::Event,
     plan: &crate::plan::Plan,
     trip: Option<&(String, String)>,
-    (section, seat): (u32, u32),
+    seat: api::SeatRef,
 ) -> String {
-    let name = plan.seat_name(cx, event, api::SeatRef { section, seat });
-    let leg = plan.map.sections.get(section as usize);
+    let name = plan.seat_name(cx, event, seat);
+    let leg = plan.map.sections.get(seat.section as usize);
     let (Some((from, to)), Some(leg)) = (trip, leg) else {
         return name;
     };

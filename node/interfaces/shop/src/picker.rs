@@ -149,17 +149,17 @@ impl Form<'_> {
             for (section, details) in (0..).zip(&plan.map.sections) {
                 let seats = (0..).zip(details.rows.iter().flat_map(|row| &row.seats));
                 for (seat, _) in seats.filter(|(_, seat)| !self.sells(seat.category)) {
-                    available.set(api::SeatRef { section, seat }, false);
+                    available.remove(api::SeatRef { section, seat });
                 }
             }
         }
-        self.held().for_each(|seat| available.set(seat, true));
+        self.held().for_each(|seat| available.insert(seat));
         // The refusal may be more recent than the cached availability.
         if let Some(refusal) = self.picker.refusal
             && (refusal.is("SEAT_TAKEN") || refusal.is("SEAT_BLOCKED"))
             && let (Ok(section), Ok(seat)) = (refusal.get("section").parse(), refusal.get("seat").parse())
         {
-            available.set(api::SeatRef { section, seat }, false);
+            available.remove(api::SeatRef { section, seat });
         }
         Some(Seats { plan: Arc::clone(plan), available })
     }
@@ -213,8 +213,7 @@ impl Form<'_> {
     /// Returns a category's colour, which the plan may leave out.
     fn color(&self, category: u32) -> &str {
         const FALLBACKS: [&str; 4] = ["#3b6fd4", "#c2571a", "#1c8a66", "#9455c2"];
-        let offer = self.sale.offer.categories.get(category as usize);
-        let color = offer.map_or("", |category| &category.color);
+        let color = self.sale.offer.categories.get(category as usize).map_or("", |category| &category.color);
         let digits = color.strip_prefix('#').unwrap_or_default();
         let is_valid = digits.len() == 6 && digits.bytes().all(|digit| digit.is_ascii_hexdigit());
         if is_valid { color } else { FALLBACKS[category as usize % FALLBACKS.len()] }

@@ -57,7 +57,7 @@ pub(crate) fn label(cx: &Context, sale: &Sale, plan: &Plan, offer: &api::Offer) 
     let seat = api::SeatRef { section: run.section, seat: run.first };
     html! {
         span.grow {
-            b { (seat_name(cx, event, plan, trip.as_ref(), (run.section, run.first))) } br;
+            b { (seat_name(cx, event, plan, trip.as_ref(), api::SeatRef { section: run.section, seat: run.first })) } br;
             span.small.muted {
                 (sale.type_name(cx, &offer.ticket_type))
                 @if let Some((_, seat)) = plan.seat(seat) {

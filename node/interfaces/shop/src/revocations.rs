@@ -2,7 +2,9 @@
 //!
 //! An instance holds a copy of the ended sessions, so that a signed-in buyer's request costs no call.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
+
+use onsale_units::lock;
 
 use crate::prelude::*;
 
@@ -50,7 +52,7 @@ pub(crate) async fn has_ended(shop: &Shop, session: api::BuyerToken) -> Result<b
 
 async fn load_ended(shop: &Shop) -> Result<(EndedSessions, usize), Error> {
     let last = shop.state::<LastList>();
-    let known = last.0.lock().unwrap_or_else(PoisonError::into_inner).clone();
+    let known = lock(&last.0).clone();
     let request = api::ListRevokedTokensRequest {
         kind: api::BuyerTokenKind::Session.into(),
         among: Vec::new(),
@@ -61,7 +63,7 @@ async fn load_ended(shop: &Shop) -> Result<(EndedSessions, usize), Error> {
         Some((checksum, tokens)) if checksum == response.checksum => tokens,
         _ => response.tokens.into(),
     };
-    *last.0.lock().unwrap_or_else(PoisonError::into_inner) = Some((response.checksum, tokens.clone()));
+    *lock(&last.0) = Some((response.checksum, tokens.clone()));
     let bytes = size_of_val(&*tokens);
     Ok((EndedSessions { tokens, valid_from_ms: response.valid_from_ms }, bytes))
 }

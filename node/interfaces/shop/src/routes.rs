@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 
 use futures::FutureExt as _;
 use futures::future::BoxFuture;
+use hyper::Method;
 
 use crate::context::Context;
 use crate::language::Language;
@@ -61,6 +62,15 @@ impl Routes {
         self.add(pattern, Kind::Post, handler);
     }
 
+    /// Adds a private page that also handles its own form.
+    pub fn get_and_post<F>(&mut self, pattern: &'static str, handler: fn(Context) -> F)
+    where
+        F: Future<Output = Reply> + Send + 'static,
+    {
+        self.get(pattern, handler);
+        self.post(pattern, handler);
+    }
+
     fn add<F>(&mut self, pattern: &'static str, kind: Kind, handler: fn(Context) -> F)
     where
         F: Future<Output = Reply> + Send + 'static,
@@ -92,10 +102,10 @@ impl Routes {
     }
 
     /// Returns the matching route with the fewest parameters.
-    pub fn find(&self, path: &str, is_post: bool) -> Option<&Route> {
+    pub fn find(&self, path: &str, method: &Method) -> Option<&Route> {
         let (language, path) = split_language(path);
         let actual = segments(path);
-        let similar = self.by_shape.get(&(actual.len(), is_post))?;
+        let similar = self.by_shape.get(&(actual.len(), *method == Method::POST))?;
         similar.iter().map(|index| &self.all[*index]).find(|route| {
             let mut pairs = route.segments.iter().zip(&actual).rev();
             pairs.all(|(expected, actual)| expected == actual || expected.starts_with('{'))

@@ -122,7 +122,7 @@ impl Server {
             (&self.0.series[*route], page.to_http(&head.headers))
         } else {
             let routes: &'static Routes = self.0.routes;
-            let route = routes.find(head.uri.path(), head.method == Method::POST);
+            let route = routes.find(head.uri.path(), &head.method);
             let series = route.map_or(&self.0.unrouted, |route| &self.0.series[route.index]);
             let _timer = self.0.metrics.time_request(series);
             (series, self.dispatch(route, head, body, peer).boxed().await)
@@ -331,11 +331,11 @@ fn drop_unused_query(head: &mut Parts, route: &Route) {
 /// Handles a request that matches no route. A path without a known language is redirected to the best one that its
 /// organiser offers, and a GET of a POST-only path to its nearest parent page.
 async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
-    let has_page = |path: &str| routes.find(path, false).is_some();
+    let has_page = |path: &str| routes.find(path, &Method::GET).is_some();
     let first = cx.path().split('/').nth(1).unwrap_or_default();
     let start = if is_prefix(first) && !has_page(&cx.url(cx.path())) { 1 + first.len() } else { 0 };
     let path = cx.url(&cx.path()[start..]);
-    if let Some(route) = routes.find(&path, false).filter(|_| !cx.is_post()) {
+    if let Some(route) = routes.find(&path, &Method::GET).filter(|_| !cx.is_post()) {
         let event = route.params(&path).into_iter().find(|(name, _)| *name == "event");
         let event_id = event.and_then(|(_, id)| id.parse().ok()).unwrap_or(0);
         // Without the profile, the page itself corrects a language that is not offered.
@@ -351,8 +351,7 @@ async fn nearest_page(cx: &Context, routes: &Routes) -> Reply {
         let target = cx.target().get(start..).filter(|it| *it != "/").unwrap_or_default();
         return Ok(Response::redirect(&format!("/{code}{target}")).header("vary", "accept-language"));
     }
-    let accepts_post = routes.find(cx.path(), true).is_some();
-    if accepts_post {
+    if routes.find(cx.path(), &Method::POST).is_some() {
         let mut path = cx.path();
         while let Some((parent, _)) = path.rsplit_once('/') {
             if has_page(parent) {

@@ -3,7 +3,7 @@
 use std::any::{Any, TypeId, type_name};
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
@@ -11,6 +11,7 @@ use futures::future::{BoxFuture, Either, Ready, ready};
 use onsale_client::{Client, Stream};
 use onsale_proto::Rpc;
 use onsale_proto::channel::v1 as api;
+use onsale_units::lock;
 use serde::Serialize;
 use tokio::sync::watch;
 
@@ -232,8 +233,7 @@ impl Shop {
 
     /// Takes `cost` from the allowance of `key`.
     pub(crate) fn check_rate_limit(&self, limit: &Limit, key: &[u8], cost: u32) -> Result<(), Error> {
-        let charged = self.0.limiter.charge(limit, key, cost.into());
-        charged.map_err(Error::TooMany)
+        self.0.limiter.charge(limit, key, cost.into()).map_err(Error::TooMany)
     }
 
     pub(crate) fn refund_limit(&self, limit: &Limit, key: &[u8], cost: u32) {
@@ -243,7 +243,7 @@ impl Shop {
 
     /// Returns this instance's singleton of a type, creating it on first use.
     pub fn state<T: Any + Default + Send + Sync>(&self) -> Arc<T> {
-        let mut states = self.0.states.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut states = lock(&self.0.states);
         let state = states.entry(TypeId::of::<T>()).or_insert_with(|| Arc::new(T::default()));
         state.clone().downcast().expect("the key is the type")
     }

@@ -107,8 +107,7 @@ pub async fn render(
             }
         }
         are_all_final = !final_types.is_empty() && final_types.len() == sale.offer.ticket_types.len();
-        let categories = sale.offer.categories.iter();
-        let prices: Vec<_> = categories.flat_map(|it| &it.prices).collect();
+        let prices: Vec<_> = sale.offer.categories.iter().flat_map(|it| &it.prices).collect();
         // Mention fees unless there are certainly none. Postage for paper tickets counts as one.
         has_fees =
             !sale.offer.paper_carriers.is_empty() || prices.is_empty() || prices.iter().any(|price| price.fees > 0);

@@ -2,7 +2,7 @@
 //! about a visitor is kept.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use hyper::Method;
@@ -10,6 +10,7 @@ use hyper::http::request::Parts;
 use onsale_client::Client;
 use onsale_proto::Rpc as _;
 use onsale_proto::channel::v1::{EventVisits, ReportVisitsRequest};
+use onsale_units::lock;
 use prost::Message as _;
 
 use crate::error::Refusal;
@@ -77,7 +78,7 @@ impl Visits {
     }
 
     fn counts(&self) -> MutexGuard<'_, BTreeMap<u64, EventVisits>> {
-        self.counts.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.counts)
     }
 }
 

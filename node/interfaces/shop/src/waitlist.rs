@@ -13,8 +13,7 @@ const PARTY_MAX: u32 = 20;
 pub fn routes(routes: &mut Routes) {
     routes.get("/e/{event}/waitlist", page);
     routes.post("/e/{event}/waitlist", submit);
-    routes.get("/w/{token}", place::page);
-    routes.post("/w/{token}", place::page);
+    routes.get_and_post("/w/{token}", place::page);
 }
 
 async fn page(cx: Context) -> Reply {

@@ -73,8 +73,7 @@ impl KeyFile {
 fn needed_keys(data: &EncryptedSamples) -> Option<String> {
     let in_keyring = data.map.keyring.as_ref().map_or(&[][..], |it| &it.key_ids);
     // An event may use a key that the keyring lacks, if the root group's backup ends just before a key rotation.
-    let samples = data.samples.values();
-    let used = samples.flat_map(|it| [it.master, it.key_id()]);
+    let used = data.samples.values().flat_map(|it| [it.master, it.key_id()]);
     let mut ids: BTreeSet<u64> = used.filter(|id| !in_keyring.contains(id)).collect();
     // Of the keyring's keys, only the newest is needed, because it unlocks the older ones.
     ids.extend(in_keyring.last());

@@ -19,6 +19,7 @@ use tonic::transport::Channel;
 use crate::config::Config;
 use crate::shop;
 use crate::shutdown::Signals;
+use crate::task::spawn;
 
 /// Arguments of the subcommand.
 #[derive(clap::Args, Debug)]
@@ -131,7 +132,7 @@ async fn serve(args: &Args, address: &str, mut settings: onsale_shop::Config) ->
     let (listener, registry) = (listen(address, "--listen")?, Registry::new());
     if let Some(address) = &args.metrics_listen {
         let socket = listen(address, "--metrics-listen")?;
-        tokio::spawn(shop::metrics::serve(socket, registry.clone()));
+        spawn(shop::metrics::serve(socket, registry.clone()));
     }
     check_api_key(args, &settings).await?;
     shop::limit_connections(&mut settings);

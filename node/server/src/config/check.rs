@@ -42,8 +42,7 @@ impl Config {
         self.check_node()?;
         self.check_cluster()?;
         self.check_raft()?;
-        let backup = self.backup.check(&self.node.data_dir);
-        backup.map_err(|(key, reason)| invalid_setting(key, reason))?;
+        self.backup.check(&self.node.data_dir).map_err(|(key, reason)| invalid_setting(key, reason))?;
         self.check_sale()?;
         self.check_shedding()?;
         self.check_payment()?;
@@ -52,10 +51,8 @@ impl Config {
             let (key, reason) = line.split_once(": ").unwrap_or(("notifications", line.as_str()));
             invalid_setting(key, reason)
         })?;
-        let wallet = self.wallet.check();
-        wallet.map_err(|(key, reason)| invalid_setting(&format!("wallet.{key}"), reason))?;
-        let privacy = self.privacy.check(&self.node.data_dir);
-        privacy.map_err(|(key, reason)| invalid_setting(key, reason))?;
+        self.wallet.check().map_err(|(key, reason)| invalid_setting(&format!("wallet.{key}"), reason))?;
+        self.privacy.check(&self.node.data_dir).map_err(|(key, reason)| invalid_setting(key, reason))?;
         self.shop.settings()?;
         self.check_tls()?;
         self.check_access()?;
@@ -78,8 +75,7 @@ impl Config {
 
     fn check_access(&self) -> Result<(), SettingError> {
         for captcha in &self.access.captchas {
-            let result = captcha.check();
-            result.map_err(|(key, reason)| invalid_setting(&format!("access.captchas.{key}"), reason))?;
+            captcha.check().map_err(|(key, reason)| invalid_setting(&format!("access.captchas.{key}"), reason))?;
         }
         onsale_api::team::console_url(&self.http.public_url)
             .map_err(|reason| invalid_setting("http.public_url", reason))?;

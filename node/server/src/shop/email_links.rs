@@ -12,6 +12,7 @@ use tokio::time::{sleep, timeout};
 use tonic::metadata::AsciiMetadataValue;
 
 use crate::config::ShopConfig;
+use crate::task::spawn;
 
 const CALL_TIMEOUT: Duration = Duration::from_secs(2);
 const RETRY_AFTER: Duration = Duration::from_millis(500);
@@ -46,7 +47,7 @@ pub(crate) fn keep_announcing(settings: &onsale_shop::Config, is_public_url: boo
         secrets: settings.secrets.iter().cloned().map(Into::into).collect(),
     };
     let nodes = settings.nodes.clone();
-    tokio::spawn(async move {
+    spawn(async move {
         for node in nodes.into_iter().cycle() {
             let mut request = tonic::Request::new(message.clone());
             request.metadata_mut().insert("authorization", key.clone());

@@ -25,6 +25,7 @@ use tokio::time::{sleep, timeout};
 
 use super::{Dial, channel, listen, print_url};
 use crate::config::ShopConfig;
+use crate::task::spawn;
 
 /// The number of consecutive ports to try, starting at the default one.
 const DEFAULT_PORTS: u16 = 50;
@@ -79,7 +80,7 @@ pub fn start(config: &ShopConfig, node: Node) -> anyhow::Result<()> {
     print_url(&mut settings, scheme, &address);
     node.admin.node.link_to_shop(links(&settings));
     let is_lazy = *config == ShopConfig::default();
-    tokio::spawn(async move {
+    spawn(async move {
         if let Err(error) = node.run(settings, listener, is_lazy).await {
             tracing::error!(%error, "the shop has stopped");
         }

@@ -14,6 +14,7 @@ use onsale_engine::privacy::MasterKeyFile;
 use tokio::time::{sleep, timeout};
 
 use crate::config::Config;
+use crate::task::spawn;
 
 /// How long the first start of a replacement waits for a store that does not respond.
 const STORE_TIMEOUT: Duration = Duration::from_secs(10);
@@ -40,7 +41,7 @@ pub(super) async fn replace_predecessor(config: &Config, cluster: &Cluster, halt
     };
     tracing::error!(why, "cannot fence off the old cluster in its backup yet, and keeps trying: keep it switched off");
     unfenced.start_anyway()?;
-    tokio::spawn(async move {
+    spawn(async move {
         // Its comparison may count what this node has written since, so only the next attempt can ask.
         if is_pending {
             attempt.await.ok();

@@ -3,6 +3,7 @@
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
+use futures::future::BoxFuture;
 use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_backup::service::{BackupService, Destination};
 use onsale_backup::{BackupConfig, Plaintext};
@@ -39,32 +40,34 @@ impl LocalNode {
         !map.is_copy() && saved_key_id.is_some_and(|id| id == 0 || rotated_to.is_some_and(|it| *it != id))
     }
 
-    pub async fn backup_status(&self) -> BackupStatus {
-        let mut status = BackupStatus { state: "off".into(), ..Default::default() };
-        let Some(service) = self.backup.service.get().cloned() else {
-            return status;
-        };
-        if self.has_backup() {
-            status = service.progress();
-        }
-        let file = service.config.clone();
-        status.is_from_file = file.is_on();
-        status.needs_recovery_file = self.needs_recovery_file();
-        status.is_unencrypted = self.backup_plaintext().is_some();
-        status.destination = if file.is_on() {
-            Some(BackupDestination { location: file.to, keep_days: Some(file.keep_days), ..Default::default() })
-        } else {
-            self.map().backup.as_ref().map(without_secrets)
-        };
-        // A failing directory may hang.
-        if let Some(shown) =
-            status.destination.clone().filter(|_| matches!(status.state.as_str(), "starting" | "working"))
-        {
-            let is_same = blocking(move || service.is_on_data_disk(&shown.location));
-            status.is_on_data_disk = matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
-        }
-        status.blocks_sales = self.guards_first_sale() && crate::first_sale::obstacle(&status).is_some();
-        status
+    pub fn backup_status(&self) -> BoxFuture<'_, BackupStatus> {
+        Box::pin(async move {
+            let mut status = BackupStatus { state: "off".into(), ..Default::default() };
+            let Some(service) = self.backup.service.get().cloned() else {
+                return status;
+            };
+            if self.has_backup() {
+                status = service.progress();
+            }
+            let file = service.config.clone();
+            status.is_from_file = file.is_on();
+            status.needs_recovery_file = self.needs_recovery_file();
+            status.is_unencrypted = self.backup_plaintext().is_some();
+            status.destination = if file.is_on() {
+                Some(BackupDestination { location: file.to, keep_days: Some(file.keep_days), ..Default::default() })
+            } else {
+                self.map().backup.as_ref().map(without_secrets)
+            };
+            // A failing directory may hang.
+            if let Some(shown) =
+                status.destination.clone().filter(|_| matches!(status.state.as_str(), "starting" | "working"))
+            {
+                let is_same = blocking(move || service.is_on_data_disk(&shown.location));
+                status.is_on_data_disk = matches!(timeout(Duration::from_secs(2), is_same).await, Ok(Ok(true)));
+            }
+            status.blocks_sales = self.guards_first_sale() && crate::first_sale::obstacle(&status).is_some();
+            status
+        })
     }
 
     pub fn backup_in_file(&self) -> Option<&BackupConfig> {

@@ -13,7 +13,7 @@ pub fn organiser(name: Option<String>, caller: &Caller) -> Result<Option<String>
     let Some(name) = name else {
         return Ok(own.map(str::to_owned));
     };
-    onsale_api::requests::validate_text("organiser", &name, false)?;
+    onsale_api::requests::validate_text("organiser", &name)?;
     if !caller.can_access(&name) {
         let reason = format!("organiser: this key is limited to {:?}", own.unwrap_or_default());
         return Err(Problem::new(Reason::Forbidden, reason));
@@ -31,7 +31,7 @@ pub fn auth_problem(error: Refused) -> Problem {
 }
 
 impl LocalNode {
-    pub fn to_operator(&self, identity: Identity) -> Caller {
+    pub fn to_caller(&self, identity: Identity) -> Caller {
         Caller {
             key_id: identity.key_id.to_string(),
             role: identity.role,

@@ -103,37 +103,46 @@ impl LocalNode {
     }
 
     /// Cancels an order on behalf of the partner that sold it.
-    pub async fn cancel_order(&self, event_id: u64, key: IdempotencyKey, order: OrderId) -> Answer<responses::Applied> {
-        let sold = self.leading_replica(event_id)?.order(order).await;
-        let sold = sold.map_err(|failure| self.read_failed(failure))?;
-        let sold = sold.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
-        let partner = (sold.partner, NO_CHANNEL);
-        let cancel = Command::CancelOrder { order };
-        let cancelled = self.command_as(partner, event_id, key, cancel).await?;
-        Ok(self.with_places(cancelled).await)
+    pub fn cancel_order(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> BoxFuture<'_, Answer<responses::Applied>> {
+        Box::pin(async move {
+            let sold = self.leading_replica(event_id)?.order(order).await;
+            let sold = sold.map_err(|failure| self.read_failed(failure))?;
+            let sold = sold.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?;
+            let partner = (sold.partner, NO_CHANNEL);
+            let cancel = Command::CancelOrder { order };
+            let cancelled = self.command_as(partner, event_id, key, cancel).await?;
+            Ok(self.with_places(cancelled).await)
+        })
     }
 
-    pub async fn command_as(
-        &self,
+    pub fn command_as<'a>(
+        &'a self,
         (partner, channel): (PartnerId, ChannelId),
         event_id: u64,
         key: IdempotencyKey,
-        command: Command<'_>,
-    ) -> Answer<Executed> {
-        // A new event may reach its leader before it reaches this node's map, but never the reverse.
-        self.event_entry(event_id)?;
-        self.require_level(command.kind().about().level)?;
-        if self.would_open_first_sale(event_id, &command) {
-            Box::pin(self.clear_first_sale()).await?;
-        }
-        let request = Request { partner, channel, key, hash: 0, command };
-        let write = Box::pin(self.submit_request(event_id, &request));
-        if let Command::Service(service) = &request.command
-            && let Some(change) = self.destination_in_command(event_id, service)
-        {
-            return self.change_destination(change.await?, write).await;
-        }
-        write.await
+        command: Command<'a>,
+    ) -> BoxFuture<'a, Answer<Executed>> {
+        Box::pin(async move {
+            // A new event may reach its leader before it reaches this node's map, but never the reverse.
+            self.event_entry(event_id)?;
+            self.require_level(command.kind().about().level)?;
+            if self.would_open_first_sale(event_id, &command) {
+                self.clear_first_sale().await?;
+            }
+            let request = Request { partner, channel, key, hash: 0, command };
+            let write = Box::pin(self.submit_request(event_id, &request));
+            if let Command::Service(service) = &request.command
+                && let Some(change) = self.destination_in_command(event_id, service)
+            {
+                return self.change_destination(change.await?, write).await;
+            }
+            write.await
+        })
     }
 
     async fn submit_request(&self, event_id: u64, request: &Request<'_>) -> Answer<Executed> {
@@ -146,19 +155,28 @@ impl LocalNode {
     }
 
     /// Runs a command that is already encoded.
-    pub async fn run_encoded(&self, event_id: u64, key: IdempotencyKey, record: Bytes) -> Result<Executed, Problem> {
-        let record = self.with_principal(record).ok_or_else(too_long)?;
-        self.submit(event_id, key, record).await
+    pub fn run_encoded(
+        &self,
+        event_id: u64,
+        key: IdempotencyKey,
+        record: Bytes,
+    ) -> BoxFuture<'_, Result<Executed, Problem>> {
+        Box::pin(async move {
+            let record = self.with_principal(record).ok_or_else(too_long)?;
+            self.submit(event_id, key, record).await
+        })
     }
 
     /// Runs several encoded commands in order. Each succeeds or fails on its own. Another request can run between two
     /// of them only if they fall into different log entries.
-    pub async fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> Result<Vec<Outcome>, Problem> {
-        let records = records.into_iter().map(|record| self.with_principal(record));
-        let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
-        let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
-        let outcomes = gateway.execute_all(SaleId(event_id), &records, deadline);
-        Ok(outcomes.await)
+    pub fn submit_all(&self, event_id: u64, records: Vec<Bytes>) -> BoxFuture<'_, Result<Vec<Outcome>, Problem>> {
+        Box::pin(async move {
+            let records = records.into_iter().map(|record| self.with_principal(record));
+            let records: Vec<Bytes> = records.collect::<Option<_>>().ok_or_else(too_long)?;
+            let (gateway, deadline) = (&self.parts.gateway, Instant::now() + RETRY_TIMEOUT);
+            let outcomes = gateway.execute_all(SaleId(event_id), &records, deadline);
+            Ok(outcomes.await)
+        })
     }
 
     /// Adds the current request's audit principal, if any. Returns `None` if the record would become too long.

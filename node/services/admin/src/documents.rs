@@ -26,8 +26,7 @@ impl LocalNode {
         document.principal = self.principal().unwrap_or_default();
         let (bytes, max) = (document.encoded_len(), self.parts.cluster.entry_bytes_max());
         if bytes + ENTRY_OVERHEAD > max {
-            let reason = "the request exceeds the maximum size of a log entry. Select fewer seats at \
-                 a time";
+            let reason = "the request exceeds the maximum size of a log entry. Select fewer seats at a time";
             let problem = Problem::new(Reason::TooLarge, reason);
             return Err(problem.with("bytes", bytes).with("max", max).into());
         }
@@ -46,8 +45,7 @@ impl LocalNode {
         }
         let reason = format!(
             "this feature requires onsale {}, and the cluster's upgrade to it is not \
-             finished. Run `onsale ctl upgrade` to see which nodes are missing, then \
-             `onsale ctl upgrade finish`",
+             finished. Run `onsale ctl upgrade` to see which nodes are missing, then `onsale ctl upgrade finish`",
             level::first_release(level)
         );
         Err(Problem::new(Reason::UpgradeUnfinished, reason).with("log_level", current).with("needs_log_level", level))

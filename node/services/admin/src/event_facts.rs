@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::table::Provenance;
@@ -28,22 +29,23 @@ impl LocalNode {
     }
 
     /// Returns an event's facts without its seating plan, which is costly to unpack.
-    pub async fn event_facts(&self, event_id: u64) -> Answer<(SaleHandle, EventFacts)> {
-        let replica = self.replica(event_id)?;
-        let entry = self.event_entry(event_id)?;
-        let map = self.map();
-        let partners = map.partners.values();
-        let partner_names = partners.map(|it| (it.id, it.name.clone())).collect();
-        let facts = EventFacts {
-            event_id,
-            name: entry.name,
-            starts_at_ms: entry.starts_at_ms,
-            zone: self.zone(event_id),
-            partners: Arc::new(partner_names),
-            ..EventFacts::default()
-        };
-        let event = self.read(&replica, |sale, _| facts.with_sale(sale)).await?;
-        Ok((replica, event))
+    pub fn event_facts(&self, event_id: u64) -> BoxFuture<'_, Answer<(SaleHandle, EventFacts)>> {
+        Box::pin(async move {
+            let replica = self.replica(event_id)?;
+            let entry = self.event_entry(event_id)?;
+            let map = self.map();
+            let partner_names = map.partners.values().map(|it| (it.id, it.name.clone())).collect();
+            let facts = EventFacts {
+                event_id,
+                name: entry.name,
+                starts_at_ms: entry.starts_at_ms,
+                zone: self.zone(event_id),
+                partners: Arc::new(partner_names),
+                ..EventFacts::default()
+            };
+            let event = self.read(&replica, |sale, _| facts.with_sale(sale)).await?;
+            Ok((replica, event))
+        })
     }
 
     /// Returns `None` for an event that only another node can read.

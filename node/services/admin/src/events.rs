@@ -2,6 +2,7 @@
 
 use std::ops::Range;
 
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::accounting::LocalPeriod;
 use onsale_api::call::{Answer, Caller, Layout};
@@ -124,7 +125,7 @@ impl LocalNode {
         let zone = zone.unwrap_or_default();
         let local = |at_ms: i64| (at_ms != 0).then(|| zone.local(at_ms).to_string());
         responses::EventEntry {
-            moving: moving.map(view),
+            moving: moving.map(describe_move),
             event_id: sale.sale_id,
             name: sale.name.clone(),
             venue: sale.venue.clone(),
@@ -151,17 +152,21 @@ impl LocalNode {
     }
 
     /// Waits until this node's replica has every acknowledged change. A follower redirects to its leader.
-    pub async fn read_barrier(&self, event_id: u64) -> Answer<()> {
-        let proof = self.replica(event_id)?.read_barrier().await;
-        proof.map(drop).map_err(|failure| self.read_failed(failure))
+    pub fn read_barrier(&self, event_id: u64) -> BoxFuture<'_, Answer<()>> {
+        Box::pin(async move {
+            let proof = self.replica(event_id)?.read_barrier().await;
+            proof.map(drop).map_err(|failure| self.read_failed(failure))
+        })
     }
 
-    pub async fn read_layout(&self, event_id: u64) -> Answer<Layout> {
-        let handle = self.replica(event_id)?;
-        let packed = handle.layout().await;
-        let packed = packed.map_err(|failure| self.read_failed(failure))?;
-        let (etag, map) = onsale_plan::layout_from_bytes(&packed).map_err(internal)?;
-        Ok(Layout { etag, map })
+    pub fn read_layout(&self, event_id: u64) -> BoxFuture<'_, Answer<Layout>> {
+        Box::pin(async move {
+            let handle = self.replica(event_id)?;
+            let packed = handle.layout().await;
+            let packed = packed.map_err(|failure| self.read_failed(failure))?;
+            let (etag, map) = onsale_plan::layout_from_bytes(&packed).map_err(internal)?;
+            Ok(Layout { etag, map })
+        })
     }
 
     pub fn dates_in_scope(&self, event_id: u64, organiser: &str, is_series: bool) -> Vec<u64> {
@@ -219,7 +224,7 @@ impl LocalNode {
     }
 }
 
-pub(crate) fn view(Move { from, to, stage }: Move) -> responses::Moving {
+fn describe_move(Move { from, to, stage }: Move) -> responses::Moving {
     let stage = match stage {
         MoveStage::Copying => "copying",
         MoveStage::Committed => "committed",

@@ -3,6 +3,7 @@
 //! The check comes before everything that opens a sale, at once or later. The map records that it has passed, so no
 //! later failure of the backup stops a sale.
 
+use futures::future::BoxFuture;
 use onsale_api::backup::BackupStatus;
 use onsale_api::call::Answer;
 use onsale_domain::command::{Command, Service};
@@ -44,7 +45,7 @@ impl LocalNode {
     }
 
     pub async fn sales_await_backup(&self) -> bool {
-        self.guards_first_sale() && Box::pin(self.backup_status()).await.blocks_sales
+        self.guards_first_sale() && self.backup_status().await.blocks_sales
     }
 
     /// Returns whether a command needs [`LocalNode::clear_first_sale`].
@@ -66,14 +67,16 @@ impl LocalNode {
     }
 
     /// Fails unless a real sale may open.
-    pub async fn clear_first_sale(&self) -> Answer<()> {
-        if !self.guards_first_sale() {
-            return Ok(());
-        }
-        if let Some(reason) = obstacle(&self.backup_status().await) {
-            return Err(conflict(reason));
-        }
-        self.change_map(Change::ClearSales(SalesClearance::BackedUp.into())).await
+    pub fn clear_first_sale(&self) -> BoxFuture<'_, Answer<()>> {
+        Box::pin(async move {
+            if !self.guards_first_sale() {
+                return Ok(());
+            }
+            if let Some(reason) = obstacle(&self.backup_status().await) {
+                return Err(conflict(reason));
+            }
+            self.change_map(Change::ClearSales(SalesClearance::BackedUp.into())).await
+        })
     }
 
     /// Lets real sales open without a backup, for good.
@@ -82,7 +85,7 @@ impl LocalNode {
         if self.map().has_cleared_sales() {
             return Ok(());
         }
-        let waive = Box::pin(self.change_map(Change::ClearSales(SalesClearance::Waived.into())));
+        let waive = self.change_map(Change::ClearSales(SalesClearance::Waived.into()));
         self.choose_unsafely("", &["real sales without a backup"], waive).await
     }
 }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_api::problem::Problem;
-use onsale_delivery::lock::lock;
+use onsale_units::lock;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
 use crate::LocalNode;

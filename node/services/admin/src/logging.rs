@@ -7,10 +7,11 @@ mod limit;
 mod safe;
 
 use std::io::IsTerminal as _;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use anyhow::Context as _;
 use onsale_engine::trace::{Bridge, Tracer};
+use onsale_units::lock;
 use tracing::Subscriber;
 use tracing::level_filters::LevelFilter;
 use tracing_subscriber::filter::{FilterExt as _, filter_fn};
@@ -102,7 +103,7 @@ impl Logs {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, String> {
-        self.filter.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.filter)
     }
 }
 

@@ -4,6 +4,7 @@
 //! The HTTP layer calls `check_in_scope` for every path that refers to orders. Lists filter by `confined_to` and
 //! `hides_lease`. A *lease* is an order that assigns seats to a box office, which sells them offline.
 
+use futures::future::BoxFuture;
 use onsale_api::call::{Answer, Caller};
 use onsale_api::problem::{Problem, Reason};
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
@@ -83,25 +84,38 @@ impl LocalNode {
     }
 
     /// Reports an order or hold outside the caller's scope as unknown.
-    pub async fn check_in_scope(&self, caller: &Caller, event_id: u64, subject: Subject) -> Answer<()> {
-        if let Some(scope) = self.order_scope(caller) {
-            self.query(event_id, move |sale, _| scope.check(sale, subject)).await??;
-        }
-        Ok(())
+    pub fn check_in_scope<'a>(
+        &'a self,
+        caller: &'a Caller,
+        event_id: u64,
+        subject: Subject,
+    ) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            if let Some(scope) = self.order_scope(caller) {
+                self.query(event_id, move |sale, _| scope.check(sale, subject)).await??;
+            }
+            Ok(())
+        })
     }
 
     /// Returns the only partner whose orders the caller may list in an event or, without one, in every event.
-    pub async fn confined_to(&self, scope: Option<OrderScope>, event_id: Option<u64>) -> Answer<Option<PartnerId>> {
-        let Some(scope) = scope else {
-            return Ok(None);
-        };
-        let is_confined = match (scope.all_orders, event_id) {
-            (None, Some(event_id)) => {
-                let read = move |sale: &Sale, _| scope.is_confined(sale);
-                self.read(&self.replica(event_id)?, read).await?
-            }
-            (all_orders, _) => all_orders == Some(false),
-        };
-        Ok(is_confined.then_some(scope.partner))
+    pub fn confined_to(
+        &self,
+        scope: Option<OrderScope>,
+        event_id: Option<u64>,
+    ) -> BoxFuture<'_, Answer<Option<PartnerId>>> {
+        Box::pin(async move {
+            let Some(scope) = scope else {
+                return Ok(None);
+            };
+            let is_confined = match (scope.all_orders, event_id) {
+                (None, Some(event_id)) => {
+                    let read = move |sale: &Sale, _| scope.is_confined(sale);
+                    self.read(&self.replica(event_id)?, read).await?
+                }
+                (all_orders, _) => all_orders == Some(false),
+            };
+            Ok(is_confined.then_some(scope.partner))
+        })
     }
 }

@@ -20,14 +20,23 @@ impl LocalNode {
     }
 
     /// Returns the ID of an organiser's actor, after creating it if necessary.
-    pub async fn ensure_organiser(&self, name: &str) -> Answer<SaleId> {
-        let id = self.organiser_client().ensure(name).await;
-        Ok(id.map_err(unavailable)?)
+    pub fn ensure_organiser<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Answer<SaleId>> {
+        Box::pin(async move {
+            let id = self.organiser_client().ensure(name).await;
+            Ok(id.map_err(unavailable)?)
+        })
     }
 
-    pub async fn run_for_organiser(&self, name: &str, key: IdempotencyKey, command: Service) -> Answer<Applied> {
-        let id = self.ensure_organiser(name).await?;
-        author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
+    pub fn run_for_organiser<'a>(
+        &'a self,
+        name: &'a str,
+        key: IdempotencyKey,
+        command: Service,
+    ) -> BoxFuture<'a, Answer<Applied>> {
+        Box::pin(async move {
+            let id = self.ensure_organiser(name).await?;
+            author::with_organiser(name, self.run_for_actor(id.0, key, command)).await
+        })
     }
 
     /// Runs a command on an event or an organiser.

@@ -1,5 +1,6 @@
 //! The keys that sign passes and sessions, and the secrets of waiting rooms that derive from them.
 
+use futures::future::BoxFuture;
 use onsale_api::call::Answer;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::{responses, timestamp};
@@ -40,21 +41,28 @@ impl LocalNode {
         self.room_secret("onsale lobby seed of an event", event_id, key).await.map(Seed)
     }
 
-    pub async fn room_secret(&self, purpose: &str, event_id: u64, key: IdempotencyKey) -> Answer<[u8; 32]> {
-        if self.router().pass_keys().is_empty() {
-            self.make_pass_key().await?;
-        }
-        let keys = self.router().pass_keys();
-        let secret = keys.first().ok_or_else(|| {
-            let reason = "this node has not received the signing key yet. Try again shortly";
-            Problem::new(Reason::NotReady, reason)
-        })?;
-        let hash = Sha256::new()
-            .chain_update(purpose)
-            .chain_update(secret.secret)
-            .chain_update(event_id.to_be_bytes())
-            .chain_update(key.0.to_be_bytes())
-            .finalize();
-        Ok(hash.into())
+    pub fn room_secret<'a>(
+        &'a self,
+        purpose: &'a str,
+        event_id: u64,
+        key: IdempotencyKey,
+    ) -> BoxFuture<'a, Answer<[u8; 32]>> {
+        Box::pin(async move {
+            if self.router().pass_keys().is_empty() {
+                self.make_pass_key().await?;
+            }
+            let keys = self.router().pass_keys();
+            let secret = keys.first().ok_or_else(|| {
+                let reason = "this node has not received the signing key yet. Try again shortly";
+                Problem::new(Reason::NotReady, reason)
+            })?;
+            let hash = Sha256::new()
+                .chain_update(purpose)
+                .chain_update(secret.secret)
+                .chain_update(event_id.to_be_bytes())
+                .chain_update(key.0.to_be_bytes())
+                .finalize();
+            Ok(hash.into())
+        })
     }
 }

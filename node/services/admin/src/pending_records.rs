@@ -14,8 +14,8 @@ use std::{fs, io};
 
 use onsale_cluster::author;
 use onsale_cluster::author::Author;
-use onsale_delivery::lock::lock;
 use onsale_log::v1::Byline;
+use onsale_units::lock;
 use prost::Message as _;
 use tokio::time::{sleep, timeout};
 

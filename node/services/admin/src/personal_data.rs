@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::call::Answer;
 use onsale_api::privacy::Person;
@@ -9,7 +10,6 @@ use onsale_api::problem::Problem;
 use onsale_core::ids::PartnerId;
 use onsale_domain::orders::vault::Envelope;
 use onsale_engine::privacy::{Decryptor, MasterKeys};
-use onsale_engine::privacy_search;
 use onsale_engine::routing::Router as _;
 
 use crate::LocalNode;
@@ -20,24 +20,31 @@ impl LocalNode {
     }
 
     /// Returns the master key, from which an event's search tags are derived, or `None` if it has no personal data.
-    pub async fn event_master_key(&self, replica: &SaleHandle) -> Answer<Option<Arc<MasterKeys>>> {
-        let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
-        if entry_count.await? == 0 {
-            return Ok(None);
-        }
-        let master = self.router().master_file().open();
-        let master = master.map_err(Problem::rejected)?;
-        let id = master.id();
-        let check = self.read(replica, move |sale, _| sale.vault().check_master(id));
-        check.await?.map_err(Problem::rejected)?;
-        Ok(Some(master))
+    pub fn event_master_key<'a>(&'a self, replica: &'a SaleHandle) -> BoxFuture<'a, Answer<Option<Arc<MasterKeys>>>> {
+        Box::pin(async move {
+            let entry_count = self.read(replica, |sale, _| sale.vault().live_count());
+            if entry_count.await? == 0 {
+                return Ok(None);
+            }
+            let master = self.router().master_file().open();
+            let master = master.map_err(Problem::rejected)?;
+            let id = master.id();
+            let check = self.read(replica, move |sale, _| sale.vault().check_master(id));
+            check.await?.map_err(Problem::rejected)?;
+            Ok(Some(master))
+        })
     }
 
     /// Encrypts a person's details. Fails if the event uses a different master key from this node's.
-    pub async fn encrypt_person(&self, event_id: u64, partner: PartnerId, person: &Person) -> Answer<Arc<Envelope>> {
-        self.event_master_key(&self.leading_replica(event_id)?).await?;
-        let router = Arc::clone(self.router());
-        let envelope = privacy_search::encrypt_person(router as _, (event_id, partner), person);
-        Ok(envelope.await.map_err(Problem::rejected)?)
+    pub fn encrypt_person<'a>(
+        &'a self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &'a Person,
+    ) -> BoxFuture<'a, Answer<Arc<Envelope>>> {
+        Box::pin(async move {
+            self.event_master_key(&self.leading_replica(event_id)?).await?;
+            self.encrypt_for_part(event_id, partner, person).await
+        })
     }
 }

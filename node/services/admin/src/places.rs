@@ -1,5 +1,6 @@
 //! Adds the seats' printed names to responses and errors. A `Place` is a seat, or several tickets of a section.
 
+use futures::future::BoxFuture;
 use onsale_api::problem::Problem;
 use onsale_api::responses;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
@@ -16,32 +17,38 @@ const PLACES_MAX: usize = 100;
 
 impl LocalNode {
     /// Adds the names of the affected seats to a command's result.
-    pub async fn with_places(&self, Executed { applied, seats }: Executed) -> responses::Applied {
-        let sale = SaleId(applied.event_id);
-        responses::Applied { places: truncate(self.places(sale, seats.as_slice()).await), ..applied }
+    pub fn with_places(&self, Executed { applied, seats }: Executed) -> BoxFuture<'_, responses::Applied> {
+        Box::pin(async move {
+            let sale = SaleId(applied.event_id);
+            responses::Applied { places: truncate(self.places(sale, seats.as_slice()).await), ..applied }
+        })
     }
 
     /// Names the seats that an order has or had, if this node has a replica of the event.
-    pub async fn places_of_order(&self, sale: SaleId, order: OrderId) -> Vec<responses::Place> {
-        let Some(handle) = self.router().sales.get(sale) else {
-            return Vec::new();
-        };
-        match handle.order(order).await {
-            Ok(Some(order)) => self.places(sale, order.seats.as_slice()).await,
-            _ => Vec::new(),
-        }
+    pub fn places_of_order(&self, sale: SaleId, order: OrderId) -> BoxFuture<'_, Vec<responses::Place>> {
+        Box::pin(async move {
+            let Some(handle) = self.router().sales.get(sale) else {
+                return Vec::new();
+            };
+            match handle.order(order).await {
+                Ok(Some(order)) => self.places(sale, order.seats.as_slice()).await,
+                _ => Vec::new(),
+            }
+        })
     }
 
     /// Names the seats of an active or confirmed hold, if this node has a replica of the event.
-    pub async fn places_of_hold(&self, sale: SaleId, hold: HoldId) -> Vec<responses::Place> {
-        let Some(handle) = self.router().sales.get(sale) else {
-            return Vec::new();
-        };
-        match handle.hold(hold).await {
-            Ok(HoldLookup::Held(held)) => self.places(sale, held.seats.as_slice()).await,
-            Ok(HoldLookup::Ordered(order)) => self.places(sale, order.seats.as_slice()).await,
-            _ => Vec::new(),
-        }
+    pub fn places_of_hold(&self, sale: SaleId, hold: HoldId) -> BoxFuture<'_, Vec<responses::Place>> {
+        Box::pin(async move {
+            let Some(handle) = self.router().sales.get(sale) else {
+                return Vec::new();
+            };
+            match handle.hold(hold).await {
+                Ok(HoldLookup::Held(held)) => self.places(sale, held.seats.as_slice()).await,
+                Ok(HoldLookup::Ordered(order)) => self.places(sale, order.seats.as_slice()).await,
+                _ => Vec::new(),
+            }
+        })
     }
 
     /// Names seats from this node's copy of the plan. Returns nothing if there is no copy.

@@ -1,4 +1,4 @@
-//! Decides which payment account may report on which event, so that one organiser cannot forge another's payments.
+//! Gives access to the payment providers, and limits the tests of their accounts.
 
 use onsale_api::problem::{Problem, Reason};
 use onsale_engine::providers::Providers;
@@ -18,7 +18,6 @@ impl LocalNode {
     pub fn admit_account_test(&self, organiser: &str) -> Result<(), Problem> {
         let result = self.account_tests.check(organiser.into(), 1);
         let reason = "there were too many connection tests. Try again in a minute";
-        result.map_err(|_| Problem::new(Reason::Busy, reason))?;
-        Ok(())
+        result.map(drop).map_err(|_| Problem::new(Reason::Busy, reason))
     }
 }

@@ -3,9 +3,6 @@
 
 pub mod legacy;
 
-use std::collections::BTreeSet;
-
-use futures::FutureExt as _;
 use futures::future::{BoxFuture, join_all};
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::problem::Problem;
@@ -29,13 +26,12 @@ const CONCURRENCY: usize = 64;
 impl LocalNode {
     /// Returns `only`, or else every organiser that may have records.
     pub fn record_owners(&self, only: Option<&str>) -> Vec<String> {
+        if let Some(name) = only {
+            return vec![name.to_owned()];
+        }
         let map = self.map();
-        let all = || {
-            let mut names = map.owners_of_records();
-            names.extend(map.organisers.values().map(|it| it.organiser.as_str()));
-            names
-        };
-        let names = only.map_or_else(all, |name| BTreeSet::from([name]));
+        let mut names = map.owners_of_records();
+        names.extend(map.organisers.values().map(|it| it.organiser.as_str()));
         names.into_iter().map(str::to_owned).collect()
     }
 
@@ -116,50 +112,54 @@ impl LocalNode {
     }
 
     /// Runs a command on the organiser. `errors` gives the errors that callers get for its rejections.
-    pub async fn write_record(
-        &self,
-        owner: &str,
+    pub fn write_record<'a>(
+        &'a self,
+        owner: &'a str,
         command: Service,
-        errors: &[(Rejection, MapRejection)],
-    ) -> Answer<()> {
-        self.migrate(owner).boxed().await?;
-        let result = self.run_for_organiser(owner, IdempotencyKey(0), command).await;
-        if let Err(Refusal::Problem(problem)) = &result
-            && let Some((_, error)) = errors.iter().find(|it| Problem::rejected(it.0).reason == problem.reason)
-        {
-            return Err(rejected(*error).into());
-        }
-        result.map(drop)
+        errors: &'a [(Rejection, MapRejection)],
+    ) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            self.migrate(owner).await?;
+            let result = self.run_for_organiser(owner, IdempotencyKey(0), command).await;
+            if let Err(Refusal::Problem(problem)) = &result
+                && let Some((_, error)) = errors.iter().find(|it| Problem::rejected(it.0).reason == problem.reason)
+            {
+                return Err(rejected(*error).into());
+            }
+            result.map(drop)
+        })
     }
 
     /// Makes sure that the organiser's actor exists and has its records. Returns whether they had to be copied.
-    pub async fn migrate(&self, name: &str) -> Answer<bool> {
-        let id = self.ensure_organiser(name).await?;
-        let map = self.map();
-        if !map.has_records_of(name) || self.query_organiser(name, &IsMigrated).await? {
-            return Ok(false);
-        }
-        let adopt = |sessions, halls, is_last| {
-            let command = Service::AdoptRecords { sessions, halls, is_last };
-            author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), command))
-        };
-        let halls = legacy::halls(name, map.halls.of(None));
-        let sessions = legacy::sessions(name, map.tills.iter());
-        for hall in halls {
-            adopt(Vec::new(), vec![hall], false).await?;
-        }
-        let (mut batch, mut bytes) = (Vec::new(), 0);
-        for session in sessions {
-            bytes += session.to_bytes().len();
-            batch.push(session);
-            if bytes >= BATCH_BYTES {
-                adopt(std::mem::take(&mut batch), Vec::new(), false).await?;
-                bytes = 0;
+    pub fn migrate<'a>(&'a self, name: &'a str) -> BoxFuture<'a, Answer<bool>> {
+        Box::pin(async move {
+            let id = self.ensure_organiser(name).await?;
+            let map = self.map();
+            if !map.has_records_of(name) || self.query_organiser(name, &IsMigrated).await? {
+                return Ok(false);
             }
-        }
-        adopt(batch, Vec::new(), true).await?;
-        tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
-        Ok(true)
+            let adopt = |sessions, halls, is_last| {
+                let command = Service::AdoptRecords { sessions, halls, is_last };
+                author::scope(None, self.run_for_actor(id.0, IdempotencyKey(0), command))
+            };
+            let halls = legacy::halls(name, map.halls.of(None));
+            let sessions = legacy::sessions(name, map.tills.iter());
+            for hall in halls {
+                adopt(Vec::new(), vec![hall], false).await?;
+            }
+            let (mut batch, mut bytes) = (Vec::new(), 0);
+            for session in sessions {
+                bytes += session.to_bytes().len();
+                batch.push(session);
+                if bytes >= BATCH_BYTES {
+                    adopt(std::mem::take(&mut batch), Vec::new(), false).await?;
+                    bytes = 0;
+                }
+            }
+            adopt(batch, Vec::new(), true).await?;
+            tracing::info!(organiser = name, "moved cash sessions and halls to their organiser");
+            Ok(true)
+        })
     }
 }
 

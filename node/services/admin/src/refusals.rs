@@ -1,5 +1,6 @@
 //! Converts the failures of the cluster and the sales to API errors, or to redirects to the node that can answer.
 
+use futures::future::BoxFuture;
 use onsale_actors::sale::{ReadFailure, RoomView};
 use onsale_actors::sales::CreateFailure;
 use onsale_api::call::{Answer, NewRoom, Refusal};
@@ -18,13 +19,15 @@ use onsale_units::Message;
 use crate::LocalNode;
 
 impl LocalNode {
-    pub async fn change_map(&self, change: Change) -> Answer<()> {
-        let destination = self.destination_in_map(&change).unwrap_or_default();
-        let write = async move {
-            let result = self.parts.cluster.change_map(change).await;
-            result.map(drop).map_err(map_change_failed)
-        };
-        self.change_destination(destination, Box::pin(write)).await
+    pub fn change_map(&self, change: Change) -> BoxFuture<'_, Answer<()>> {
+        Box::pin(async move {
+            let destination = self.destination_in_map(&change).unwrap_or_default();
+            let write = async move {
+                let result = self.parts.cluster.change_map(change).await;
+                result.map(drop).map_err(map_change_failed)
+            };
+            self.change_destination(destination, Box::pin(write)).await
+        })
     }
 
     pub(crate) fn redirect_to(&self, node: NodeId) -> Refusal {
@@ -63,8 +66,7 @@ impl LocalNode {
             CreateFailure::NotLeader => self.redirect_to_leader(group),
             CreateFailure::DiskFull => Problem::new(
                 Reason::DiskFull,
-                "the disk of the group's leader is full, so nothing was created. Free some \
-                 disk space and try again",
+                "the disk of the group's leader is full, so nothing was created. Free some disk space and try again",
             )
             .into(),
             CreateFailure::TooLarge { bytes, bytes_max } => plan_too_large(bytes, bytes_max).into(),
@@ -147,8 +149,7 @@ pub fn room_not_open(room: &RoomView, zone: &Zone) -> Option<Problem> {
              `onsale ctl queue beacon`"
             .into(),
         RoomPhase::Gathering => format!(
-            "the waiting room opens the event at {}. To change that time, use \
-             `onsale ctl queue move`",
+            "the waiting room opens the event at {}. To change that time, use `onsale ctl queue move`",
             zone.local(room.open_at_ms as i64)
         ),
     };

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_api::call::Answer;
 use onsale_domain::Sale;
@@ -9,17 +10,20 @@ use onsale_proto::channel::v1::SeatMap;
 
 use crate::LocalNode;
 use crate::refusals::internal;
+use crate::type_erased::{Read, Value, downcast, erase};
 
 /// The most orders or tickets in one read, which blocks the sale's actor.
 pub const PAGE_SIZE: u32 = 1_000;
 
 impl LocalNode {
     /// Returns this node's replica after proving that it leads, so that it has every acknowledged change.
-    pub async fn fresh_replica(&self, event_id: u64) -> Answer<SaleHandle> {
-        let replica = self.leading_replica(event_id)?;
-        let proof = replica.read_barrier().await;
-        proof.map_err(|failure| self.read_failed(failure))?;
-        Ok(replica)
+    pub fn fresh_replica(&self, event_id: u64) -> BoxFuture<'_, Answer<SaleHandle>> {
+        Box::pin(async move {
+            let replica = self.leading_replica(event_id)?;
+            let proof = replica.read_barrier().await;
+            proof.map_err(|failure| self.read_failed(failure))?;
+            Ok(replica)
+        })
     }
 
     /// Runs a closure on a replica's actor, passing the sale and its current time. The replica may lag.
@@ -28,8 +32,11 @@ impl LocalNode {
         replica: &SaleHandle,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        let result = crate::type_erased::read_now(replica, read).await;
-        result.map_err(|failure| self.read_failed(failure))
+        self.read_erased(replica, erase(read)).await.map(downcast)
+    }
+
+    fn read_erased<'a>(&'a self, replica: &'a SaleHandle, read: Read) -> BoxFuture<'a, Answer<Value>> {
+        Box::pin(async move { replica.read_now(read).await.map_err(|failure| self.read_failed(failure)) })
     }
 
     /// Like [`LocalNode::read`], but at the event's leader, so that it sees every acknowledged change.
@@ -38,13 +45,19 @@ impl LocalNode {
         event_id: u64,
         read: impl FnOnce(&Sale, u64) -> T + Send + 'static,
     ) -> Answer<T> {
-        self.read(&self.fresh_replica(event_id).await?, read).await
+        self.query_erased(event_id, erase(read)).await.map(downcast)
     }
 
-    pub async fn seat_names(&self, replica: &SaleHandle) -> Answer<Arc<SeatMap>> {
-        let layout = replica.layout().await;
-        let layout = layout.map_err(|failure| self.read_failed(failure))?;
-        let map = self.seat_name_cache.map(&layout);
-        Ok(map.map_err(internal)?)
+    fn query_erased(&self, event_id: u64, read: Read) -> BoxFuture<'_, Answer<Value>> {
+        Box::pin(async move { self.read_erased(&self.fresh_replica(event_id).await?, read).await })
+    }
+
+    pub fn seat_names<'a>(&'a self, replica: &'a SaleHandle) -> BoxFuture<'a, Answer<Arc<SeatMap>>> {
+        Box::pin(async move {
+            let layout = replica.layout().await;
+            let layout = layout.map_err(|failure| self.read_failed(failure))?;
+            let map = self.seat_name_cache.map(&layout);
+            Ok(map.map_err(internal)?)
+        })
     }
 }

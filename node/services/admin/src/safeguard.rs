@@ -1,7 +1,7 @@
 //! Guards every change to a *destination*: where money, email or the backup goes.
 //!
-//! No route calls this. `Admin::change_map` and `Admin::command_as` compare what they are about to write with what is
-//! stored (`settings`, `policy`). A difference needs access that does not expire and a recent password. Its old and new
+//! No route calls this. `change_map` and `command_as` compare what they are about to write with what is stored
+//! (`settings`, `policy`). A difference needs access that does not expire and a recent password. Its old and new
 //! values go into the audit record of the same log entry, and to the owners (`emails`, `outbox`).
 
 mod emails;

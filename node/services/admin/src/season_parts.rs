@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use futures::future::BoxFuture;
 use onsale_api::call::{Answer, Refusal};
 use onsale_api::privacy::Person;
 use onsale_api::problem::Problem;
@@ -39,88 +40,104 @@ impl LocalNode {
     }
 
     /// Works like `encrypt_person` for an event that another node may lead. The event checks the master key itself.
-    pub async fn encrypt_for_part(&self, event_id: u64, partner: PartnerId, person: &Person) -> Answer<Arc<Envelope>> {
-        let router = Arc::clone(self.router());
-        let envelope = onsale_engine::privacy_search::encrypt_person(router as _, (event_id, partner), person);
-        Ok(envelope.await.map_err(Problem::rejected)?)
+    pub fn encrypt_for_part<'a>(
+        &'a self,
+        event_id: u64,
+        partner: PartnerId,
+        person: &'a Person,
+    ) -> BoxFuture<'a, Answer<Arc<Envelope>>> {
+        Box::pin(async move {
+            let router = Arc::clone(self.router());
+            let envelope = onsale_engine::privacy_search::encrypt_person(router as _, event_id, partner, person);
+            Ok(envelope.await.map_err(Problem::rejected)?)
+        })
     }
 
     /// Returns the parts of a season ticket in its organiser's events. Any other order has none.
-    pub async fn season_parts(&self, event_id: u64, order: OrderId) -> Answer<Vec<(u64, EventPart)>> {
-        let read = self
-            .query(event_id, move |sale, _| (sale.season_events(order), sale.season(order).map(|it| it.terms.clone())));
-        let (mut events, terms) = read.await?;
-        let Some(terms) = terms.filter(|_| !events.is_empty()) else {
-            return Ok(Vec::new());
-        };
-        let (own, id) = (self.event_entry(event_id)?, order.0);
-        if self.event_entry(terms.first.0).is_ok() {
-            let first = self.event_query(terms.first.0, GetPart { id }).await?;
-            events.extend(first.season.into_iter().flat_map(|it| it.others));
-        }
-        events.insert(SaleId(event_id));
-        let mut parts = Vec::new();
-        for SaleId(other) in events {
-            if self.event_entry(other).is_ok_and(|it| it.organiser == own.organiser) {
-                let part = self.event_query(other, GetPart { id }).await?;
-                if part.season.as_ref().is_some_and(|it| it.terms == terms) {
-                    parts.push((other, part));
+    pub fn season_parts(&self, event_id: u64, order: OrderId) -> BoxFuture<'_, Answer<Vec<(u64, EventPart)>>> {
+        Box::pin(async move {
+            let read = self.query(event_id, move |sale, _| {
+                (sale.season_events(order), sale.season(order).map(|it| it.terms.clone()))
+            });
+            let (mut events, terms) = read.await?;
+            let Some(terms) = terms.filter(|_| !events.is_empty()) else {
+                return Ok(Vec::new());
+            };
+            let (own, id) = (self.event_entry(event_id)?, order.0);
+            if self.event_entry(terms.first.0).is_ok() {
+                let first = self.event_query(terms.first.0, GetPart { id }).await?;
+                events.extend(first.season.into_iter().flat_map(|it| it.others));
+            }
+            events.insert(SaleId(event_id));
+            let mut parts = Vec::new();
+            for SaleId(other) in events {
+                if self.event_entry(other).is_ok_and(|it| it.organiser == own.organiser) {
+                    let part = self.event_query(other, GetPart { id }).await?;
+                    if part.season.as_ref().is_some_and(|it| it.terms == terms) {
+                        parts.push((other, part));
+                    }
                 }
             }
-        }
-        Ok(parts)
+            Ok(parts)
+        })
     }
 
     /// Quotes a refund in a season ticket's other events. Only a void includes those that have started.
-    pub async fn quote_other_parts(
-        &self,
-        (own_id, order): (u64, OrderId),
-        places: &[u16],
+    pub fn quote_other_parts<'a>(
+        &'a self,
+        own_id: u64,
+        order: OrderId,
+        places: &'a [u16],
         terms: RefundTerms,
-    ) -> Answer<Vec<PartRefund>> {
-        let mut refunds = Vec::new();
-        for (event_id, _) in self.season_parts(own_id, order).await? {
-            let has_started = (1..=self.now_ms() as i64).contains(&self.event_entry(event_id)?.starts_at_ms);
-            if event_id == own_id || has_started && terms != RefundTerms::Void {
-                continue;
-            }
-            let query = QuoteRefund { order, places: places.to_vec(), terms };
-            match self.try_event_query(event_id, query).await? {
-                Ok((places, quote)) => refunds.push(PartRefund { event_id, places, quote }),
-                Err(Rejection::OrderCancelled | Rejection::UnknownOrder) => {}
-                Err(reason) => {
-                    return Err(Problem::rejected(reason).with("event_id", event_id).into());
+    ) -> BoxFuture<'a, Answer<Vec<PartRefund>>> {
+        Box::pin(async move {
+            let mut refunds = Vec::new();
+            for (event_id, _) in self.season_parts(own_id, order).await? {
+                let has_started = (1..=self.now_ms() as i64).contains(&self.event_entry(event_id)?.starts_at_ms);
+                if event_id == own_id || has_started && terms != RefundTerms::Void {
+                    continue;
+                }
+                let query = QuoteRefund { order, places: places.to_vec(), terms };
+                match self.try_event_query(event_id, query).await? {
+                    Ok((places, quote)) => refunds.push(PartRefund { event_id, places, quote }),
+                    Err(Rejection::OrderCancelled | Rejection::UnknownOrder) => {}
+                    Err(reason) => {
+                        return Err(Problem::rejected(reason).with("event_id", event_id).into());
+                    }
                 }
             }
-        }
-        Ok(refunds)
+            Ok(refunds)
+        })
     }
 
     /// Names the holder in a season ticket's other events, except where the ticket is gone or has another holder.
-    pub async fn name_other_parts(
-        &self,
+    pub fn name_other_parts<'a>(
+        &'a self,
         own_id: u64,
         key: IdempotencyKey,
-        (order, place): (OrderId, u16),
-        holder: &Person,
-    ) -> Answer<()> {
-        for (event_id, part) in self.season_parts(own_id, order).await? {
-            let Some(season) = part.season.filter(|_| event_id != own_id) else {
-                continue;
-            };
-            let seller = (season.terms.partner, crate::commands::NO_CHANNEL);
-            let describe = Service::DescribeTicket {
-                order,
-                place,
-                holder: Some(self.encrypt_for_part(event_id, seller.0, holder).await?),
-                medium: None,
-                by_staff: true,
-            };
-            match self.command_as(seller, event_id, key, describe.into()).await {
-                Err(Refusal::Problem(problem)) if matches!(problem.status, 404 | 409 | 410) => {}
-                result => drop(result?),
+        order: OrderId,
+        place: u16,
+        holder: &'a Person,
+    ) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            for (event_id, part) in self.season_parts(own_id, order).await? {
+                let Some(season) = part.season.filter(|_| event_id != own_id) else {
+                    continue;
+                };
+                let seller = (season.terms.partner, crate::commands::NO_CHANNEL);
+                let describe = Service::DescribeTicket {
+                    order,
+                    place,
+                    holder: Some(self.encrypt_for_part(event_id, seller.0, holder).await?),
+                    medium: None,
+                    by_staff: true,
+                };
+                match self.command_as(seller, event_id, key, describe.into()).await {
+                    Err(Refusal::Problem(problem)) if matches!(problem.status, 404 | 409 | 410) => {}
+                    result => drop(result?),
+                }
             }
-        }
-        Ok(())
+            Ok(())
+        })
     }
 }

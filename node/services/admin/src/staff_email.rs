@@ -3,6 +3,7 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use futures::future::BoxFuture;
 use onsale_api::problem::{Problem, Reason};
 use onsale_auth::secret::random;
 use onsale_engine::notifier::Notifications as _;
@@ -63,22 +64,24 @@ impl LocalNode {
         }
     }
 
-    pub async fn attempt_email(
+    pub fn attempt_email(
         &self,
         adapter: Arc<dyn Adapter>,
         email: StaffEmail,
-    ) -> Result<Result<(), DeliveryError>, Problem> {
-        // An organiser whose server is slow delays only its own emails, and occupies one thread.
-        let busy = "another email is still being sent. Try again in a moment";
-        let permit = self.staff_emails.lock(email.organiser.clone());
-        let permit = tokio::time::timeout(WAIT_MAX, permit).await;
-        let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
-        let message = self.staff_message(email)?;
-        let sending = crate::type_erased::blocking(move || {
-            let _permit = permit;
-            StaffEmail::deliver(&*adapter, &message)
-        });
-        sending.await
+    ) -> BoxFuture<'_, Result<Result<(), DeliveryError>, Problem>> {
+        Box::pin(async move {
+            // An organiser whose server is slow delays only its own emails, and occupies one thread.
+            let busy = "another email is still being sent. Try again in a moment";
+            let permit = self.staff_emails.lock(email.organiser.clone());
+            let permit = tokio::time::timeout(WAIT_MAX, permit).await;
+            let permit = permit.map_err(|_| Problem::new(Reason::Busy, busy))?;
+            let message = self.staff_message(email)?;
+            let sending = crate::type_erased::blocking(move || {
+                let _permit = permit;
+                StaffEmail::deliver(&*adapter, &message)
+            });
+            sending.await
+        })
     }
 
     pub(crate) fn staff_message(&self, email: StaffEmail) -> Result<Notification, Problem> {

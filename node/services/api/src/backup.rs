@@ -1,6 +1,6 @@
 //! The backup's destination, its state, and the recovery file.
 
-use onsale_units::Message;
+use onsale_units::{Message, message};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -96,24 +96,24 @@ impl BackupDestination {
         ] {
             *text = text.trim().to_owned();
             if text.len() > TEXT_BYTES_MAX || text.contains(char::is_control) {
-                return Err(invalid(field, onsale_units::message!("backup.text")));
+                return Err(invalid(field, message!("backup.text")));
             }
         }
         if self.keep_days.is_some_and(|days| !(1..=36_500).contains(&days)) {
-            return Err(invalid("keep_days", onsale_units::message!("backup.days")));
+            return Err(invalid("keep_days", message!("backup.days")));
         }
         self.location = self.location.trim_end_matches('/').replacen("S3://", "s3://", 1);
         if !self.is_bucket() {
             if !self.location.starts_with('/') || self.location.split('/').any(|it| it == "..") {
-                return Err(invalid("location", onsale_units::message!("backup.location")));
+                return Err(invalid("location", message!("backup.location")));
             }
             return Ok(BackupDestination { location: self.location, keep_days: self.keep_days, ..Default::default() });
         }
         if self.access_key_id.is_empty() {
-            return Err(invalid("access_key_id", onsale_units::message!("backup.required")));
+            return Err(invalid("access_key_id", message!("backup.required")));
         }
         if self.endpoint.contains(['@', '?', '#', '\\']) {
-            return Err(invalid("endpoint", onsale_units::message!("backup.endpoint")));
+            return Err(invalid("endpoint", message!("backup.endpoint")));
         }
         if !self.endpoint.is_empty() {
             let url = self.endpoint.trim_end_matches('/');

@@ -156,7 +156,7 @@ impl From<SeatRef> for MovePlace {
 impl MoveToHall {
     /// Validates the request, and returns what it changes in the event's description.
     pub fn change(&self) -> Result<EventChange, Problem> {
-        crate::requests::validate_text("venue", &self.venue, true)?;
+        crate::requests::require_text("venue", &self.venue)?;
         if !self.preview && self.plan_version.is_none() {
             let reason = "plan_version: is required to confirm a move. Take it from a preview";
             return Err(Problem::bad_request(reason));

@@ -90,7 +90,7 @@ impl SaveHall {
         organiser: String,
         saved_at_ms: u64,
     ) -> Result<(PutHall, Vec<String>), Problem> {
-        requests::validate_text("name", &self.name, true)?;
+        requests::require_text("name", &self.name)?;
         let document = self.document.as_deref().map_or("null", RawValue::get);
         if document.len() > DOCUMENT_BYTES_MAX {
             return Err(too_large());
@@ -156,7 +156,7 @@ pub fn plan_of(hall: &PutHall) -> Result<Normalised, Problem> {
 impl ConvertedPlan {
     /// Reads a pretix plan, a sketch or a seat list. `name` is used if the file has none.
     pub fn of(file: Vec<u8>, name: String, wheelchair_marks: Option<&str>) -> Result<ConvertedPlan, Problem> {
-        requests::validate_text("name", &name, false)?;
+        requests::validate_text("name", &name)?;
         let wheelchair_marks = wheelchair_marks.map(str::parse).transpose();
         let wheelchair_marks =
             wheelchair_marks.map_err(|why| Problem::bad_request(format!("wheelchair_marks: {why}")))?;

@@ -48,8 +48,7 @@ pub fn accept(invitation: &str, from: &str, dir: &Path) -> anyhow::Result<usize>
     let text = invitation.trim();
     let parts = text.strip_prefix(PREFIX).and_then(|text| text.split_once('.'));
     let (id, secret) = parts.context(
-        "this is not a valid invitation: it must start with ons1. and have two more parts. \
-             Copy the whole text",
+        "this is not a valid invitation: it must start with ons1. and have two more parts. Copy the whole text",
     )?;
     let options = onsale_outbound::Options {
         // The response is encrypted with the secret, and the CA certificate is only known once it has arrived.

@@ -58,6 +58,7 @@ pub mod revision;
 pub mod safety;
 pub mod section_status;
 pub mod series;
+pub mod sets;
 pub mod setting;
 pub mod shared_codes;
 pub mod shedding;

@@ -6,7 +6,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 use crate::problem::Problem;
-use crate::requests::validate_text;
+use crate::requests::{require_text, validate_text};
 
 const PASSWORD_BYTES_MAX: usize = 1024;
 const SECRET_BYTES_MAX: usize = 4_096;
@@ -91,13 +91,13 @@ impl MailServer {
         if put.username.is_empty() || !self.password.is_empty() {
             return Err(Problem::bad_request(message!("smtp.oauth.login")));
         }
-        let text = |field: &str, value: &str, is_required| {
-            validate_text(field, value.trim(), is_required).map(|()| value.trim().to_owned())
+        let trimmed = |check: fn(&str, &str) -> Result<(), Problem>, field: &str, value: &str| {
+            check(field, value.trim()).map(|()| value.trim().to_owned())
         };
         put.oauth = Some(pb::MailOauth {
-            token_url: text("oauth.token_url", &oauth.token_url, true)?,
-            client_id: text("oauth.client_id", &oauth.client_id, true)?,
-            scope: text("oauth.scope", &oauth.scope, false)?,
+            token_url: trimmed(require_text, "oauth.token_url", &oauth.token_url)?,
+            client_id: trimmed(require_text, "oauth.client_id", &oauth.client_id)?,
+            scope: trimmed(validate_text, "oauth.scope", &oauth.scope)?,
         });
         let secrets = [oauth.client_secret.trim(), oauth.refresh_token.trim()];
         if secrets.iter().any(|it| it.len() > SECRET_BYTES_MAX || it.contains(char::is_control)) {
@@ -110,9 +110,9 @@ impl MailServer {
     fn settings(&self, organiser: String) -> Result<pb::PutMailServer, Problem> {
         let host = self.host.trim().trim_matches(['[', ']']);
         let (username, sender) = (self.username.trim(), self.sender.trim());
-        validate_text("host", host, true)?;
-        validate_text("username", username, false)?;
-        validate_text("sender", sender, true)?;
+        require_text("host", host)?;
+        validate_text("username", username)?;
+        require_text("sender", sender)?;
         if self.port == 0 {
             return Err(Problem::bad_request("port: must be 1 to 65535"));
         }

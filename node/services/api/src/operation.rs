@@ -37,14 +37,12 @@ pub trait ClientOperation: Operation {
     fn write(&self) -> anyhow::Result<Outgoing>;
 }
 
-/// What the router and the OpenAPI document need to know about an operation.
+/// What the router needs to know about an operation.
 pub struct Description {
     pub method: &'static str,
     pub path: &'static str,
     /// `None` if the operation needs no key.
     pub policy: Option<Policy>,
-    pub summary: String,
-    pub docs: Docs,
 }
 
 /// Declares operations. Each becomes a struct with its path parameters, and a field for `query`, `body` and `file`.
@@ -136,14 +134,19 @@ macro_rules! operations {
                 method: stringify!($method),
                 path: $path,
                 policy: $policy.into(),
-                summary: concat!($($summary),+).trim().into(),
-                docs: $crate::operation::Docs::default()
+            }),+]
+        }
+
+        #[inline]
+        pub(crate) fn docs(tag: &'static str) -> Vec<$crate::operation::Docs> {
+            vec![$(
+                $crate::operation::Docs::new(tag, concat!($($summary),+))
                     $(.query::<$query>())?
                     $(.body::<$body>())?
                     $($(.file_body($media))*)?
                     $(.response::<$response>())?
-                    $(.with($docs))?,
-            }),+]
+                    $(.with($docs))?
+            ),+]
         }
     };
     (@first [$($first:tt)*] $($rest:tt)*) => { $($first)* };

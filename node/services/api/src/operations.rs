@@ -8,103 +8,51 @@ pub mod money;
 pub mod platform;
 pub mod team;
 
-use crate::operation::Description;
+use crate::operation::{Description, Docs};
 
-/// Returns every operation with its tag, in the order of the OpenAPI document.
-pub fn all() -> impl Iterator<Item = (&'static str, Description)> {
-    let modules = [
-        ("Events", events::lifecycle::descriptions()),
-        ("Events", events::seats::descriptions()),
-        ("Events", events::series::descriptions()),
-        ("Events", events::imports::descriptions()),
-        ("Events", events::moves::descriptions()),
-        ("Events", platform::moves::descriptions()),
-        ("Events", events::live::descriptions()),
-        ("Events", events::section_status::descriptions()),
-        ("Halls", events::halls::descriptions()),
-        ("Halls", events::revision::descriptions()),
-        ("Halls", events::hall_move::descriptions()),
-        ("Catalogue", events::catalogue::descriptions()),
-        ("Catalogue", platform::catalogue::descriptions()),
-        ("Catalogue", team::profile::descriptions()),
-        ("Catalogue", messages::mail_server::descriptions()),
-        ("Catalogue", platform::checklist::descriptions()),
-        ("Catalogue", events::checklist::descriptions()),
-        ("Catalogue", team::uploads::descriptions()),
-        ("Unsafe settings", platform::safety::descriptions()),
-        ("Waiting rooms", events::waiting_room::descriptions()),
-        ("Prices", events::prices::descriptions()),
-        ("Prices", events::terms::descriptions()),
-        ("Prices", events::products::descriptions()),
-        ("Prices", events::promo_codes::descriptions()),
-        ("Forecasts", events::forecast::descriptions()),
-        ("Counter", box_office::counter::descriptions()),
-        ("Counter", events::box_office::descriptions()),
-        ("Counter", events::slots::descriptions()),
-        ("Counter", money::till::descriptions()),
-        ("Counter", money::refunds::descriptions()),
-        ("Counter", box_office::exchanges::descriptions()),
-        ("Counter", box_office::seasons::descriptions()),
-        ("Orders", box_office::search::descriptions()),
-        ("Orders", box_office::orders::descriptions()),
-        ("Orders", box_office::answers::descriptions()),
-        ("Orders", box_office::badges::descriptions()),
-        ("Orders", platform::reinstate::descriptions()),
-        ("After the purchase", events::after_sale::descriptions()),
-        ("After the purchase", box_office::after_sale::descriptions()),
-        ("After the purchase", money::after_sale::descriptions()),
-        ("After the purchase", messages::undelivered::descriptions()),
-        ("After the purchase", box_office::leases::descriptions()),
-        ("After the purchase", messages::emails::descriptions()),
-        ("Customers", customers::directory::descriptions()),
-        ("Customers", customers::marketing::descriptions()),
-        ("Customers", customers::members::descriptions()),
-        ("Customers", events::members::descriptions()),
-        ("Customers", messages::mailings::descriptions()),
-        ("Personal data", customers::privacy::descriptions()),
-        ("Gates", box_office::tickets::descriptions()),
-        ("Gates", box_office::check_in::descriptions()),
-        ("Gates", box_office::attendance::descriptions()),
-        ("Gates", box_office::pairing::descriptions()),
-        ("Gates", box_office::door::descriptions()),
-        ("Reports", money::reports::descriptions()),
-        ("Reports", box_office::reports::descriptions()),
-        ("Reports", customers::reports::descriptions()),
-        ("Reports", money::promotion::descriptions()),
-        ("Reports", events::promotion::descriptions()),
-        ("Reports", money::accounting::descriptions()),
-        ("Reports", money::statement::descriptions()),
-        ("Money", money::ledger::descriptions()),
-        ("Money", events::ledger::descriptions()),
-        ("Money", money::payments::descriptions()),
-        ("Money", money::invoices::descriptions()),
-        ("Money", money::bank_transfers::descriptions()),
-        ("Money", money::payment_accounts::descriptions()),
-        ("Money", money::gift_cards::descriptions()),
-        ("Money", events::gift_cards::descriptions()),
-        ("Audit", platform::audit::descriptions()),
-        ("Access", team::partners::descriptions()),
-        ("Access", messages::partners::descriptions()),
-        ("Access", team::agents::descriptions()),
-        ("Access", events::agents::descriptions()),
-        ("Access", money::agents::descriptions()),
-        ("Access", team::login::descriptions()),
-        ("Access", team::session::descriptions()),
-        ("Access", team::members::descriptions()),
-        ("Access", team::second_factor::descriptions()),
-        ("Access", team::sso::descriptions()),
-        ("Cluster", platform::nodes::descriptions()),
-        ("Cluster", platform::clock::descriptions()),
-        ("Cluster", platform::problems::descriptions()),
-        ("Cluster", platform::standby::descriptions()),
-        ("Cluster", platform::transactions::descriptions()),
-        ("Cluster", platform::upgrade::descriptions()),
-        ("Cluster", platform::master_key::descriptions()),
-        ("Cluster", platform::backup::descriptions()),
-        ("Cluster", platform::recovery::descriptions()),
-        ("Cluster", platform::shedding::descriptions()),
-        ("Cluster", platform::feature_flags::descriptions()),
-        ("Description", platform::openapi::descriptions()),
-    ];
-    modules.into_iter().flat_map(|(tag, descriptions)| descriptions.into_iter().map(move |it| (tag, it)))
+/// Lists the modules with operations under their tags, in the order of the OpenAPI document.
+macro_rules! modules {
+    ($($tag:literal: $($subject:ident::$module:ident),+;)+) => {
+        /// Returns every operation.
+        pub fn all() -> impl Iterator<Item = Description> {
+            [$($($subject::$module::descriptions()),+),+].into_iter().flatten()
+        }
+
+        /// Returns every operation with its documentation. It is `inline`, so only the tests that call it compile it.
+        #[inline]
+        pub fn documented() -> impl Iterator<Item = (Description, Docs)> {
+            all().zip([$($($subject::$module::docs($tag)),+),+].into_iter().flatten())
+        }
+    };
+}
+
+modules! {
+    "Events": events::lifecycle, events::seats, events::series, events::imports, events::moves, platform::moves,
+        events::live, events::section_status;
+    "Halls": events::halls, events::revision, events::hall_move;
+    "Catalogue": events::catalogue, platform::catalogue, team::profile, messages::mail_server, platform::checklist,
+        events::checklist, team::uploads;
+    "Unsafe settings": platform::safety;
+    "Waiting rooms": events::waiting_room;
+    "Prices": events::prices, events::terms, events::products, events::promo_codes;
+    "Forecasts": events::forecast;
+    "Counter": box_office::counter, events::box_office, events::slots, money::till, money::refunds,
+        box_office::exchanges, box_office::seasons;
+    "Orders": box_office::search, box_office::orders, box_office::answers, box_office::badges, platform::reinstate;
+    "After the purchase": events::after_sale, box_office::after_sale, money::after_sale, messages::undelivered,
+        box_office::leases, messages::emails;
+    "Customers": customers::directory, customers::marketing, customers::members, events::members, messages::mailings;
+    "Personal data": customers::privacy;
+    "Gates": box_office::tickets, box_office::check_in, box_office::attendance, box_office::pairing, box_office::door;
+    "Reports": money::reports, box_office::reports, customers::reports, money::promotion, events::promotion,
+        money::accounting, money::statement;
+    "Money": money::ledger, events::ledger, money::payments, money::invoices, money::bank_transfers,
+        money::payment_accounts, money::gift_cards, events::gift_cards;
+    "Audit": platform::audit;
+    "Access": team::partners, messages::partners, team::agents, events::agents, money::agents, team::login,
+        team::session, team::members, team::second_factor, team::sso;
+    "Cluster": platform::nodes, platform::clock, platform::problems, platform::standby, platform::transactions,
+        platform::upgrade, platform::master_key, platform::backup, platform::recovery, platform::shedding,
+        platform::feature_flags;
+    "Description": platform::openapi;
 }

@@ -208,28 +208,21 @@ impl Problem {
             }
             FailureReason::BadRequest => (Reason::BadRequest, "the command was malformed"),
             FailureReason::UnknownEvent => (Reason::UnknownEvent, "there is no such event"),
-            FailureReason::Busy => (
-                Reason::Busy,
-                "the event has too many pending requests, so no changes were made: try again \
-                 shortly",
-            ),
-            FailureReason::NoLeader => (
-                Reason::NoLeader,
-                "the event's group has no leader, so no changes were made: try again \
-                 shortly",
-            ),
-            FailureReason::DeadlinePassed => (
-                Reason::DeadlinePassed,
-                "the request timed out before it started, so no changes were made: try \
-                 again",
-            ),
+            FailureReason::Busy => {
+                (Reason::Busy, "the event has too many pending requests, so no changes were made: try again shortly")
+            }
+            FailureReason::NoLeader => {
+                (Reason::NoLeader, "the event's group has no leader, so no changes were made: try again shortly")
+            }
+            FailureReason::DeadlinePassed => {
+                (Reason::DeadlinePassed, "the request timed out before it started, so no changes were made: try again")
+            }
             FailureReason::SaleFrozen => {
                 (Reason::SaleFrozen, "the sale is frozen after an internal error: ask an operator to unfreeze it")
             }
             FailureReason::DiskFull => (
                 Reason::DiskFull,
-                "the disk of the event's leader is full, so no changes were made: ask an \
-                 operator to free disk space",
+                "the disk of the event's leader is full, so no changes were made: ask an operator to free disk space",
             ),
             FailureReason::Forbidden => (Reason::Forbidden, "this key does not have permission for the request"),
         };

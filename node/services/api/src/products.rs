@@ -23,6 +23,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 pub use self::edit::{Edited, EventFromProducts, ProductEdits};
+use crate::sets::set_of;
 use crate::terms::values::local_text;
 use crate::time_zone::Zone;
 
@@ -254,7 +255,7 @@ fn describe(sale: &Sale, map: &SeatMap, timed: &[TimedProduct], zone: &Zone, id:
         prices: category.and_then(|it| list_prices(sale, it)).unwrap_or_default(),
         from: local(product.validity().0),
         until: local(product.validity().1),
-        follows_days: product.kind == ProductKind::Pass && BTreeSet::from_iter(days) == product.periods,
+        follows_days: product.kind == ProductKind::Pass && set_of(days) == product.periods,
         entry,
         doors: doors.cloned().unwrap_or_default(),
         includes: names_if(ProductKind::Pass),

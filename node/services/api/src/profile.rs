@@ -150,7 +150,7 @@ impl From<pb::PutProfile> for Profile {
 }
 
 fn single_line(field: &str, value: &str) -> Result<String, Problem> {
-    validate_text(field, value.trim(), false).map(|()| value.trim().to_owned())
+    validate_text(field, value.trim()).map(|()| value.trim().to_owned())
 }
 
 fn multiline(field: &str, value: &str, lines_max: usize, characters_max: usize) -> Result<String, Problem> {

@@ -1,4 +1,4 @@
-//! The JSON bodies and query strings of requests, with their validation and conversion to the types in `operation`.
+//! The JSON bodies and query strings of requests, with their validation and conversion to the types in `call`.
 //!
 //! Unknown fields are refused, so that a misspelt limit is not silently ignored.
 
@@ -107,10 +107,8 @@ pub fn parse_time(field: &str, text: &str) -> Result<i64, Problem> {
 }
 
 /// Validates a text field: it must be one short line without control characters.
-pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Problem> {
-    let detail = if required && value.trim().is_empty() {
-        message!("input.empty")
-    } else if value.chars().count() > TEXT_CHARS_MAX {
+pub fn validate_text(field: &str, value: &str) -> Result<(), Problem> {
+    let detail = if value.chars().count() > TEXT_CHARS_MAX {
         message!("input.long")
     } else if value.contains(onsale_units::text::is_forbidden) {
         message!("input.control")
@@ -118,6 +116,14 @@ pub fn validate_text(field: &str, value: &str, required: bool) -> Result<(), Pro
         return Ok(());
     };
     Err(Problem::bad_request(detail.prefixed(field)))
+}
+
+/// Like [`validate_text`], for a field that must not be blank.
+pub fn require_text(field: &str, value: &str) -> Result<(), Problem> {
+    if value.trim().is_empty() {
+        return Err(Problem::bad_request(message!("input.empty").prefixed(field)));
+    }
+    validate_text(field, value)
 }
 
 fn milliseconds(field: &str, seconds: u32) -> Result<u32, Problem> {

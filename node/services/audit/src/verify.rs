@@ -9,12 +9,13 @@
 mod error;
 mod verdict;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::io::{BufRead, Read as _};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use onsale_api::audit::line::{DONE, Line};
+use onsale_api::sets::set_of;
 use onsale_api::timestamp;
 use onsale_core::waiting_room::merkle::{Tree, leaf_hash};
 
@@ -96,7 +97,7 @@ pub fn verify(export: impl BufRead, saved: &[SavedCheckpoint], key: Option<&Key>
     }
 
     // The logs that are still pending were signed, but are not in the export.
-    let ended_trials: BTreeSet<String> = pending.into_keys().collect();
+    let ended_trials = set_of(pending.into_keys());
     for name in &ended_trials {
         if !is_reset_test_ledger(name, &reopenings) {
             return Err(VerifyError::Dropped(name.clone()));

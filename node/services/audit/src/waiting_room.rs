@@ -11,7 +11,6 @@
 use std::fmt;
 
 use ed25519_dalek::{Signature, Signer as _, SigningKey, VerifyingKey};
-use onsale_actors::sale::PublishedEvidence;
 use onsale_api::queue_evidence::{Content, Departure, Evidence, Visitor};
 use onsale_auth::pass::PassKey;
 use onsale_core::ids::VisitorId;
@@ -76,8 +75,7 @@ impl fmt::Display for MismatchMessage<'_> {
 }
 
 /// Returns the contents of the evidence file.
-pub fn sign(event_id: u64, published: &PublishedEvidence, key: &PassKey) -> Vec<u8> {
-    let evidence = &published.evidence;
+pub fn sign(event_id: u64, evidence: &shuffle::Evidence, entries: &[EvidenceEntry], key: &PassKey) -> Vec<u8> {
     let content = Content {
         event_id,
         commitment: hex(&evidence.commitment),
@@ -87,7 +85,7 @@ pub fn sign(event_id: u64, published: &PublishedEvidence, key: &PassKey) -> Vec<
         seed: evidence.seed.map(|seed| hex(&seed.0)),
         beacon: evidence.beacon.map(|beacon| hex(&beacon)),
         removals: evidence.removals.iter().map(encode_removal).collect(),
-        visitors: published.lines.iter().map(encode_visitor).collect(),
+        visitors: entries.iter().map(encode_visitor).collect(),
     };
     let signature = SigningKey::from_bytes(&key.secret).sign(&to_json(&content));
     to_json(&Evidence {
@@ -250,8 +248,7 @@ mod tests {
         room.run_timers(1_000);
         room.set_beacon([9; 32]).unwrap();
         room.admit_up_to(5, 2, 1_001, |_| {});
-        let published = PublishedEvidence { evidence: room.evidence(), lines: room.evidence_entries() };
-        sign(4_711, &published, &PassKey::new([1; 32], 0))
+        sign(4_711, &room.evidence(), &room.evidence_entries(), &PassKey::new([1; 32], 0))
     }
 
     #[test]

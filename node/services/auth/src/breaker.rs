@@ -5,10 +5,11 @@
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_log::v1::PutBrake;
+use onsale_units::lock;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use tokio::time::{Instant, sleep};
@@ -204,7 +205,7 @@ impl Drop for Permit {
 
 impl Shared {
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 
@@ -245,7 +246,7 @@ pub struct Breakers(Arc<Mutex<BTreeMap<String, (Kind, Breaker)>>>);
 impl Breakers {
     /// Returns a service's breaker, creating it on first use.
     pub fn get_or_create(&self, kind: Kind, service: &str) -> Breaker {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = lock(&self.0);
         let entry = all.entry(format!("{}:{service}", kind.name()));
         let (_, breaker) = entry.or_insert_with_key(|name| {
             let shared = Shared { name: name.clone(), state: Mutex::default(), deferred: AtomicU64::new(0) };
@@ -255,7 +256,7 @@ impl Breakers {
     }
 
     pub fn all(&self) -> BTreeMap<String, (Kind, Breaker)> {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         all.clone()
     }
 }

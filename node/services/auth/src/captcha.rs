@@ -5,10 +5,11 @@ mod config;
 mod siteverify;
 
 use std::fmt;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::{Duration, Instant};
 
 use onsale_core::ids::{PartnerId, SaleId, VisitorId};
+use onsale_units::lock;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::Semaphore;
 
@@ -110,7 +111,7 @@ impl Captcha {
             permit.record_outcome(!matches!(finding, Finding::Down(_)));
             match &finding {
                 Finding::Passed => {
-                    let mut passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
+                    let mut passed = lock(&self.passed);
                     passed.touch(digest, Instant::now);
                 }
                 Finding::Refused(_) => {}
@@ -125,7 +126,7 @@ impl Captcha {
     }
 
     fn has_passed(&self, digest: &[u8; 16]) -> bool {
-        let passed = self.passed.lock().unwrap_or_else(PoisonError::into_inner);
+        let passed = lock(&self.passed);
         passed.get(digest).is_some_and(|at| at.elapsed() < PASSED_TTL)
     }
 }

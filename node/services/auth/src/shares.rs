@@ -3,7 +3,9 @@
 //! A tenant gets up to two thirds of the permits that other tenants leave, and a key up to half of those that other
 //! keys leave. A node with one tenant therefore uses most of its capacity, and a newcomer still finds room.
 
-use std::sync::{Arc, Mutex, PoisonError, Weak};
+use std::sync::{Arc, Mutex, Weak};
+
+use onsale_units::lock;
 
 pub struct TenantSemaphore {
     total: usize,
@@ -37,7 +39,7 @@ impl TenantSemaphore {
     }
 
     pub fn take(&self, tenant: &str, key: &str) -> Result<Permit, Exhausted> {
-        let mut holders = self.holders.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut holders = lock(&self.holders);
         holders.retain(|holder| holder.strong_count() > 0);
         let available = self.total - holders.len();
         let live = holders.iter().filter_map(Weak::upgrade);

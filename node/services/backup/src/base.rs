@@ -63,16 +63,14 @@ pub fn stream(store: &Store, group: GroupId, base: BaseSnapshot) -> io::Result<B
 
 /// Returns the state in one buffer.
 pub fn read(store: &Store, group: GroupId, base: BaseSnapshot) -> anyhow::Result<Bytes> {
-    let state = read_to_end(stream(store, group, base)?).now_or_never();
-    let state = state.context(NOT_READY)?.map(Bytes::from);
+    let state = read_to_end(stream(store, group, base)?).now_or_never().context(NOT_READY)?.map(Bytes::from);
     state.map_err(|error| classify(group, base, error))
 }
 
 /// Reads the state without keeping it.
 pub fn verify(store: &Store, group: GroupId, base: BaseSnapshot) -> anyhow::Result<()> {
     let drained = stream(store, group, base)?.try_for_each(|_| future::ok(()));
-    let drained = drained.now_or_never().context(NOT_READY)?;
-    drained.map_err(|error| classify(group, base, error))
+    drained.now_or_never().context(NOT_READY)?.map_err(|error| classify(group, base, error))
 }
 
 fn classify(group: GroupId, base: BaseSnapshot, error: io::Error) -> anyhow::Error {

@@ -32,7 +32,7 @@ use onsale_log::v1 as log;
 use onsale_log::v1::map_change::Change;
 use onsale_map::{GroupId, Map, PassKey, ROOT_GROUP, RewindReport, UndoneChanges};
 
-use crate::cut::{RestoreState, unpack};
+use crate::cut::{Groups, RestoreState, all_sales, sort_holds, unpack};
 use crate::{gap, later_orders, now_ms, organisers, rewind};
 
 /// Revisions continue this far beyond the backup's last, so that a watcher's old revision is refused as too old.
@@ -105,8 +105,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             let is_home = homes.get(&event) == Some(group);
             let mut sale = unpack(stored)?;
             // `changed` is the last state if it differs. `last` is `None` only if the event was deleted.
-            let changed = later.get(&event).filter(|last| **last != stored);
-            let mut changed = changed.map(|last| unpack(last)).transpose()?;
+            let mut changed = later.get(&event).filter(|last| **last != stored).map(|last| unpack(last)).transpose()?;
             // An organiser keeps the consents of its last state, which lacks the withdrawals behind a hole.
             for command in cut.facts.withdrawals.get(&event).into_iter().flatten() {
                 apply(changed.as_mut().unwrap_or(&mut sale), PartnerId(0), command.clone().into());
@@ -149,8 +148,7 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
             report.orders.extend(is_home.then_some((event, sale.counts().orders)));
             // Apply the later changes that a restore keeps, and record the later orders for reinstatement.
             if is_home && let Some(last) = &mut changed {
-                let numbers = cut.facts.erased.get(&event);
-                erase(last, numbers.cloned().unwrap_or_default());
+                erase(last, cut.facts.erased.get(&event).cloned().unwrap_or_default());
                 if sale.ticket_secret().is_none() && last.ticket_secret().is_some() {
                     report.manual_steps.push(format!(
                         "test a ticket code of event {event} with `tickets check`. If it \
@@ -244,14 +242,14 @@ pub fn prepare(cut: &mut RestoreState) -> anyhow::Result<CarriedOver> {
     reconcile(cut, &homes, &opened, &mut report.notes)?;
     organisers::reconcile(cut, &homes)?;
     report.notes.extend(rewound.notes);
-    rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes)?;
+    rewind::rewind_audit_log(&mut cut.audit, &cut.later_audit, &mut report.notes);
     Ok(report)
 }
 /// Returns each sale's newest snapshot. The logs end at different times, so a moved sale may be in two groups. The copy
 /// with the higher applied index is the one after the move.
-pub(crate) fn newest_sales(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, &log::SaleSnapshot> {
+pub(crate) fn newest_sales(groups: &Groups) -> BTreeMap<u64, &log::SaleSnapshot> {
     let mut sales = BTreeMap::<u64, &log::SaleSnapshot>::new();
-    for sale in groups.values().flat_map(|state| &state.sales) {
+    for sale in all_sales(groups) {
         let newest = sales.entry(sale.sale_id).or_insert(sale);
         if sale.applied_index > newest.applied_index {
             *newest = sale;
@@ -294,8 +292,7 @@ impl CarriedOver {
             map.groups.contains_key(group) && (cut.adopted.contains(event) || !map.sales.contains_key(event))
         });
         let keys = map.keys.clone();
-        let accounts = map.payment_accounts.keys();
-        let deleted = accounts.filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
+        let deleted = map.payment_accounts.keys().filter(|name| !cut.later_map.payment_accounts.contains_key(*name));
         self.notes.extend(
             deleted.map(|name| format!("undone: deletion of payment account {name:?}. It takes no new payments")),
         );
@@ -351,7 +348,7 @@ impl CarriedOver {
 }
 
 /// Returns the group of each sale. During a move, two groups have the sale, and the one that the map names wins.
-fn homes(map: &Map, groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> BTreeMap<u64, GroupId> {
+fn homes(map: &Map, groups: &Groups) -> BTreeMap<u64, GroupId> {
     let mut homes = BTreeMap::new();
     for (group, state) in groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
@@ -385,11 +382,9 @@ fn was_renumbered(sale: &Sale, last: &Sale, number: u32) -> bool {
 }
 
 fn erase(sale: &mut Sale, numbers: BTreeSet<u32>) {
-    for numbers in Vec::from_iter(numbers).chunks(ENVELOPES_PER_COMMAND_MAX) {
-        let numbers = numbers.to_vec();
-        let command = Service::EraseEnvelopes { numbers };
+    for numbers in Vec::from_iter(numbers).chunks(ENVELOPES_PER_COMMAND_MAX).map(Vec::from) {
         // Partner 0 is the operator.
-        apply(sale, PartnerId(0), command.into());
+        apply(sale, PartnerId(0), Service::EraseEnvelopes { numbers }.into());
     }
 }
 
@@ -427,13 +422,12 @@ fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>
     // Extend the holds that were paid after the restore point. If they expired, their seats would be sold again, and
     // their payments would be refunded as too late.
     let until_ms = now_ms() + PAID_HOLD_MS;
-    let holds = state.holds.iter_mut();
-    for hold in holds.filter(|hold| paid_later.contains(&hold.id)) {
+    for hold in state.holds.iter_mut().filter(|hold| paid_later.contains(&hold.id)) {
         // A hold's lifetime must fit in a `u32` of milliseconds, which is about 49 days.
         let latest_ms = hold.placed_at_ms + u64::from(u32::MAX);
         hold.deadline_ms = hold.deadline_ms.max(until_ms.min(latest_ms));
     }
-    state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+    sort_holds(&mut state);
     let newest = last.unwrap_or(sale);
     state.revision.0 = newest.revision().0.saturating_add(REVISION_JUMP);
     if Feature::OrderFeed.is_active_at(state.level) {
@@ -448,8 +442,7 @@ fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>
         let reissued = reissued.filter(|it| (it.ticket.order as usize) < state.orders.len());
         state.ticket_codes.reissued = Arc::new(reissued.collect());
         if Feature::NewTicketNumbers.is_active_at(state.level) {
-            let kept = state.ticket_codes.reissued.iter();
-            let kept = kept.filter(|it| last.number_generation(it.ticket) == 0);
+            let kept = state.ticket_codes.reissued.iter().filter(|it| last.number_generation(it.ticket) == 0);
             let kept = kept.map(|it| (it.ticket, it.generation)).collect();
             state.extensions.kept_numbers = Arc::new(kept);
         }
@@ -461,8 +454,8 @@ fn carry_forward(sale: &Sale, last: Option<&Sale>, paid_later: &BTreeSet<HoldId>
         }
     }
     // An invalid state should fail the restore, rather than the node's start.
-    let result = Sale::restore(state.clone());
-    result.map_err(|error| anyhow!("cannot restore an event because its state would be invalid: {error}"))?;
+    Sale::restore(state.clone())
+        .map_err(|error| anyhow!("cannot restore an event because its state would be invalid: {error}"))?;
     Ok(state)
 }
 

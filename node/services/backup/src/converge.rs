@@ -20,14 +20,14 @@ use std::sync::Arc;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_log::v1 as log;
-use onsale_map::{Assignment, GroupId, SaleState};
+use onsale_map::{Assignment, SaleState, level};
 
-use self::events::{Events, Groups};
+use self::events::Events;
 use self::legacy::exchanges::Exchanges;
 use self::legacy::imports::Imports;
 use self::legacy::{seasons, tail};
 use crate::Backup;
-use crate::cut::RestoreState;
+use crate::cut::{Groups, RestoreState};
 
 /// Steps from this long before the end of the shortest log are examined too, because clocks differ.
 const TAIL_MS: u64 = 60_000;
@@ -113,9 +113,8 @@ pub(crate) fn settle_restore_point(restore: &mut RestoreState) -> anyhow::Result
 
 /// Returns a note if some group's log has the end of an upgrade that the root group's log lacks.
 pub(crate) fn describe_lost_upgrade(restore: &RestoreState) -> Option<String> {
-    let is_ahead = restore.later_groups.values().any(|group| {
-        onsale_map::level::from_proto(group.log_level.as_ref()).is_ok_and(|level| level > restore.later_map.log_level())
-    });
+    let level = restore.later_map.log_level();
+    let is_ahead = restore.later_groups.values().any(|group| level::of_group(group).is_ok_and(|it| it > level));
     let note = "the backup has only a part of the last upgrade. When all nodes are up, \
         run `onsale ctl upgrade finish` again";
     is_ahead.then(|| note.into())
@@ -132,7 +131,7 @@ fn scan(events: &Events<'_>) -> anyhow::Result<(Exchanges, Imports)> {
 
 /// Keeps only the copy of each event that its last move created, regardless of the map, because that copy has all
 /// orders of the older ones. Removes every copy of a deleted event.
-fn keep_newest_copies(groups: &mut BTreeMap<GroupId, log::GroupSnapshot>) {
+fn keep_newest_copies(groups: &mut Groups) {
     let mut newest = BTreeMap::new();
     for state in groups.values() {
         for sale in &state.sales {
@@ -157,8 +156,7 @@ pub(crate) fn settle_map(restore: &mut RestoreState) {
     for (group, state) in &restore.groups {
         for event in state.sales.iter().map(|sale| sale.sale_id) {
             let moved = moves_of(state, event);
-            let recorded = restore.map.assignments.get(&event);
-            let in_map = recorded.map_or(0, |assignment| assignment.moves);
+            let in_map = restore.map.assignments.get(&event).map_or(0, |assignment| assignment.moves);
             let moves = in_map.max(moved.came_by).max(moved.fenced_by);
             let Some(entry) = restore.map.actor_mut(event).filter(|_| moves > 0) else {
                 continue;

@@ -29,14 +29,16 @@ use crate::playback::Playback;
 use crate::read_ahead::ReadAhead;
 use crate::{Backup, ReplayStart, format_time};
 
+pub type Groups = BTreeMap<GroupId, log::GroupSnapshot>;
+
 #[derive(Default)]
 pub struct RestoreState {
     pub map: Map,
     pub audit: RootAuditLog,
-    pub groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub groups: Groups,
     pub later_map: Map,
     pub later_audit: RootAuditLog,
-    pub later_groups: BTreeMap<GroupId, log::GroupSnapshot>,
+    pub later_groups: Groups,
     /// The events that are restored with their last settings instead of those at the restore point.
     pub adopted: BTreeSet<u64>,
     /// The events that the restore keeps off sale.
@@ -145,8 +147,7 @@ impl RestoreState {
     /// Replays one group to `at_ms` and then to the end of its log, and stores both states.
     async fn replay_group(&mut self, backup: &Backup, group: GroupId, at_ms: u64) -> anyhow::Result<()> {
         let starts = backup.history(group)?.starts();
-        let mut covering = starts.iter();
-        let start = covering.rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
+        let start = starts.iter().rfind(|start| start.span.is_some_and(|span| span.contains(at_ms)));
         let start = start.with_context(|| {
             let time = format_time(at_ms);
             format!("the backup of group {group} does not cover {time}")
@@ -227,8 +228,7 @@ impl RestoreState {
 impl LogFacts {
     /// Converts a real time that the log's clock jumped over into the provisional time that the clock showed then.
     pub(crate) fn provisional_ms(&self, at_ms: u64) -> Option<u64> {
-        let mut gaps = self.skipped.iter();
-        let (since_ms, gap) = gaps.find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
+        let (since_ms, gap) = self.skipped.iter().find(|(_, gap)| gap.contains(&at_ms) && gap.end <= horizon_ms())?;
         // The clock was behind by the length of the jump. If it jumped from 100 to 130, it showed 90 at the real time
         // 120. The result is never earlier than the start of the provisional period.
         Some(gap.start.saturating_sub(gap.end - at_ms).max(*since_ms))
@@ -249,9 +249,7 @@ impl LogFacts {
         let mut scratch = Scratch::default();
         each_record(&entry.payload, |event, bytes| {
             if record::kind_number(bytes) == CommandKind::SkipGap as u8
-                && let Ok(request) = record::decode(bytes, &mut scratch)
-                && let Command::Service(service) = request.command
-                && let Service::SkipGap { since_ms, to_ms } = *service
+                && let Some(Service::SkipGap { since_ms, to_ms }) = decode_service(bytes, &mut scratch)
             {
                 // The jump starts at the time of this event's first part. Later parts may already have the confirmed
                 // time.
@@ -270,9 +268,7 @@ impl LogFacts {
                 self.options.insert((event, hold.hold), options.clone());
             }
             if record::kind_number(bytes) == CommandKind::HoldAtCounter as u8
-                && let Ok(request) = record::decode(bytes, &mut scratch)
-                && let Command::Service(service) = request.command
-                && let Service::HoldAtCounter { hold, cart } = *service
+                && let Some(Service::HoldAtCounter { hold, cart }) = decode_service(bytes, &mut scratch)
             {
                 for hold in cart.replaces.into_iter().chain([hold]) {
                     self.options.insert((event, hold), cart.options.clone());
@@ -328,10 +324,9 @@ impl LogFacts {
             each_record(&entry.payload, |event, bytes| {
                 if let Some(CommandKind::EraseEnvelopes | CommandKind::EraseConsents | CommandKind::WithdrawConsents) =
                     CommandKind::from_number(record::kind_number(bytes))
-                    && let Ok(request) = record::decode(bytes, &mut scratch)
-                    && let Command::Service(service) = request.command
+                    && let Some(service) = decode_service(bytes, &mut scratch)
                 {
-                    match *service {
+                    match service {
                         Service::EraseEnvelopes { numbers } => self.erased.entry(event).or_default().extend(numbers),
                         other => self.withdrawals.entry(event).or_default().push(other),
                     }
@@ -369,6 +364,22 @@ fn each_record(payload: &bytes::Bytes, mut visit: impl FnMut(u64, &[u8])) {
     }
 }
 
+pub(crate) fn decode_service(bytes: &[u8], scratch: &mut Scratch) -> Option<Service> {
+    match record::decode(bytes, scratch).ok()?.command {
+        Command::Service(service) => Some(*service),
+        _ => None,
+    }
+}
+
+/// Returns the sales and organisers of all groups. One that is being moved appears twice.
+pub(crate) fn all_sales(groups: &Groups) -> impl Iterator<Item = &log::SaleSnapshot> {
+    groups.values().flat_map(|group| &group.sales)
+}
+
+pub(crate) fn newest_copy(groups: &Groups, id: u64) -> Option<&log::SaleSnapshot> {
+    all_sales(groups).filter(|it| it.sale_id == id).max_by_key(|it| it.applied_index)
+}
+
 /// Decodes a stored sale. A frozen sale gets its state from before the command that broke it.
 pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
     let sale = snapshot::read(stored.contents.as_ref(), &stored.chapters);
@@ -389,4 +400,9 @@ pub fn unpack(stored: &log::SaleSnapshot) -> anyhow::Result<Sale> {
         }
     }
     Ok(sale)
+}
+
+/// Puts the holds in the order in which they expire.
+pub(crate) fn sort_holds(state: &mut onsale_domain::sale::state::SaleState) {
+    state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
 }

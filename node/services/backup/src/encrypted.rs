@@ -4,10 +4,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use onsale_domain::orders::vault::Envelope;
-use onsale_log::v1::GroupSnapshot;
-use onsale_map::{GroupId, Map};
+use onsale_map::Map;
 
-use crate::cut::unpack;
+use crate::cut::{Groups, all_sales, unpack};
 
 #[derive(Default)]
 pub struct EncryptedSamples {
@@ -18,9 +17,9 @@ pub struct EncryptedSamples {
 }
 
 impl EncryptedSamples {
-    pub(crate) fn sample(map: &Map, groups: &BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<EncryptedSamples> {
+    pub(crate) fn sample(map: &Map, groups: &Groups) -> anyhow::Result<EncryptedSamples> {
         let mut samples = BTreeMap::new();
-        for stored in groups.values().flat_map(|group| &group.sales) {
+        for stored in all_sales(groups) {
             let sale = unpack(stored)?;
             // `total_stored` is the number of entries ever stored. Erased ones are skipped.
             for entry in (0..sale.vault().total_stored()).filter_map(|number| sale.vault().get(number)) {

@@ -116,8 +116,7 @@ impl Entries {
     /// state, at `first - 1`.
     fn emit_digests(&mut self, before: u64) {
         let later = self.digests.split_off(&before);
-        let due = std::mem::replace(&mut self.digests, later).into_iter();
-        let due = due.filter(|(index, _)| index + 1 >= self.first);
+        let due = std::mem::replace(&mut self.digests, later).into_iter().filter(|(index, _)| index + 1 >= self.first);
         let due = due.map(|(index, digest)| Item::Digest { index, digest });
         self.ready.extend(due);
     }

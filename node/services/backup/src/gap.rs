@@ -130,8 +130,7 @@ fn cancel_obstacle(sale: &Sale, id: OrderId) -> Option<&'static str> {
 fn order_change(kind: Acknowledged, sale: &Sale, order: &Order) -> Reinstate {
     let price = sale.price_of_order(order.id).map(|priced| {
         let types = &priced.price_list.list.types;
-        let kinds = priced.price.tickets.iter();
-        let kinds = kinds.filter_map(|ticket| types.get(usize::from(ticket.kind)));
+        let kinds = priced.price.tickets.iter().filter_map(|ticket| types.get(usize::from(ticket.kind)));
         let payment = sale.payment(order.id);
         let provider = payment.and_then(|payment| {
             // `elsewhere` is set if another provider than the payment's own collected the charge.

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use anyhow::Context as _;
 use onsale_cluster::Cluster;
-use onsale_map::{NodeId, Term};
+use onsale_map::{CollectMap as _, NodeId, Term};
 
 use crate::claim::{self, Claim};
 use crate::layout::{self, HEADS, REPAIRS, UPLOADS};
@@ -103,7 +103,7 @@ pub fn nth(location: &Store, number: u32) -> Store {
 pub fn all(location: &Store) -> anyhow::Result<BTreeMap<u32, Store>> {
     let dirs = location.dirs()?;
     let numbers = dirs.iter().filter_map(|dir| number_of(dir)).chain([1]);
-    Ok(numbers.map(|number| (number, nth(location, number))).collect())
+    Ok(numbers.map(|number| (number, nth(location, number))).collect_map())
 }
 
 /// Returns the number of the generation that a directory holds, if it holds one.

@@ -175,8 +175,7 @@ impl History {
             Object::Base(BaseSnapshot { index, .. }) | Object::Mark(Mark { index, .. }) => *index,
         });
         let marks = self.all_marks().map(|mark| mark.index);
-        let indexes = marks.chain(bases).chain(damaged);
-        indexes.max().map_or(0, |last| last + 1)
+        marks.chain(bases).chain(damaged).max().map_or(0, |last| last + 1)
     }
 
     /// Returns the first index of a hole after the newest start.
@@ -216,11 +215,9 @@ impl History {
     }
 
     fn all_marks(&self) -> impl Iterator<Item = Mark> {
-        let chunks = self.chunks.iter();
-        let chunks = chunks.map(|(chunk, _)| (chunk.last, chunk.as_of_ms));
+        let chunks = self.chunks.iter().map(|(chunk, _)| (chunk.last, chunk.as_of_ms));
         let heads = self.heads.iter().map(|head| (head.index, head.as_of_ms));
-        let others = chunks.chain(heads);
-        let others = others.map(|(index, as_of_ms)| Mark { index, as_of_ms });
+        let others = chunks.chain(heads).map(|(index, as_of_ms)| Mark { index, as_of_ms });
         others.chain(self.marks.iter().copied())
     }
 }

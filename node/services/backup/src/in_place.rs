@@ -19,8 +19,7 @@ use crate::{Backup, Store, claim, layout};
 
 /// Returns the node that gets the restored state.
 pub fn first_node(backup: &Backup) -> anyhow::Result<NodeEntry> {
-    let mut nodes = backup.last_map()?.nodes.into_values();
-    let first = nodes.find(|node| node.state == NodeState::Active);
+    let first = backup.last_map()?.nodes.into_values().find(|node| node.state == NodeState::Active);
     first.context("the backup lists no active node. Restore without --in-place")
 }
 

@@ -16,9 +16,9 @@ use onsale_domain::orders::vault::VaultState;
 use onsale_domain::sale::after_sale::{AfterSaleHeader, AfterSaleState};
 use onsale_domain::sale::state::SaleState;
 use onsale_log::v1 as log;
-use onsale_map::GroupId;
+use onsale_map::level;
 
-use crate::cut::{RestoreState, unpack};
+use crate::cut::{Groups, RestoreState, all_sales, unpack};
 use crate::reapply::{Choices, Recording, placeholder, rebuild_planes};
 use crate::rewind;
 
@@ -26,10 +26,10 @@ use crate::rewind;
 pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
     let level = restore.later_map.log_level();
     for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
-        if onsale_map::level::from_proto(group.log_level.as_ref())? >= level {
+        if level::of_group(group)? >= level {
             continue;
         }
-        group.log_level = onsale_map::level::to_proto(level);
+        group.log_level = level::to_proto(level);
         for stored in &mut group.sales {
             let mut sale = unpack(stored)?;
             sale.raise_level(level);
@@ -44,8 +44,7 @@ pub(crate) fn keep_log_level(restore: &mut RestoreState) -> anyhow::Result<()> {
 
 /// Adds the events that were created later and have orders: with their last settings, without orders, and not on sale.
 pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
-    let existing = restore.groups.values().flat_map(|state| &state.sales);
-    let mut existing: BTreeSet<u64> = existing.map(|sale| sale.sale_id).collect();
+    let mut existing: BTreeSet<u64> = all_sales(&restore.groups).map(|sale| sale.sale_id).collect();
     for (group, later) in &restore.later_groups {
         for stored in later.sales.iter().filter(|sale| existing.insert(sale.sale_id)) {
             let event = stored.sale_id;
@@ -57,7 +56,7 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
             let Some(state) = state.filter(|_| !last.orders.is_empty()) else {
                 continue;
             };
-            let level = onsale_map::level::from_proto(state.log_level.as_ref())?;
+            let level = level::of_group(state)?;
             // Skip an event whose group is at too low a log level for it, or is not in the restored map.
             if level < last.level || !restore.map.groups.contains_key(&group) {
                 continue;
@@ -80,14 +79,13 @@ pub(crate) fn add_later_events(restore: &mut RestoreState, notes: &mut Vec<Strin
 /// otherwise be valid instead of the real ones.
 pub(crate) fn keep_events_live(restore: &mut RestoreState, notes: &mut Vec<String>) -> anyhow::Result<()> {
     for group in restore.groups.values_mut() {
-        let level = onsale_map::level::from_proto(group.log_level.as_ref())?;
+        let level = level::of_group(group)?;
         for stored in &mut group.sales {
             let event = stored.sale_id;
             let modes = [&restore.map, &restore.later_map].map(|map| map.sales.get(&event).map(|it| it.test_mode));
-            let mut later = restore.later_groups.values().flat_map(|group| &group.sales);
             // Both the cluster map and the event itself must show test mode at the restore point, but not at the end.
             if modes == [Some(true), Some(false)]
-                && let Some(last) = later.find(|it| it.sale_id == event)
+                && let Some(last) = all_sales(&restore.later_groups).find(|it| it.sale_id == event)
                 && let last = unpack(last)?.export()
                 && !last.rules.test_mode
                 && last.level <= level
@@ -156,9 +154,9 @@ fn settings_of(last: SaleState) -> anyhow::Result<SaleState> {
 }
 
 /// Returns the season tickets that are being bought at the restore point.
-pub(crate) fn seasons_in_flight(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> anyhow::Result<BTreeSet<u128>> {
+pub(crate) fn seasons_in_flight(groups: &Groups) -> anyhow::Result<BTreeSet<u128>> {
     let mut orders = BTreeSet::new();
-    for stored in groups.values().flat_map(|state| &state.sales) {
+    for stored in all_sales(groups) {
         if snapshot::chapters::has_seasons(&stored.chapters) {
             let seasons = snapshot::chapters::read(&stored.chapters)?.seasons.into_iter();
             let open = seasons.filter(|(_, season)| season.round == PURCHASE_ROUND && !season.is_idle());
@@ -170,11 +168,9 @@ pub(crate) fn seasons_in_flight(groups: &BTreeMap<GroupId, log::GroupSnapshot>) 
 
 /// Returns for each event the season tickets that another event may still complete, because their purchase or their
 /// payment is open.
-pub(crate) fn awaited_seasons(
-    groups: &BTreeMap<GroupId, log::GroupSnapshot>,
-) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
+pub(crate) fn awaited_seasons(groups: &Groups) -> anyhow::Result<BTreeMap<u64, BTreeSet<u128>>> {
     let mut awaited = BTreeMap::<u64, BTreeSet<u128>>::new();
-    for stored in groups.values().flat_map(|state| &state.sales) {
+    for stored in all_sales(groups) {
         let sale = unpack(stored)?;
         let state = sale.export();
         for (order, season) in &state.seasons {

@@ -150,8 +150,7 @@ pub fn encode(name: &str, message: &impl Message) -> Bytes {
 /// Checks the object `name` and returns its message.
 pub fn decode<M: Message + Default>(name: &str, bytes: &Bytes) -> Result<M, Damage> {
     let damage = |reason| Damage::new(name, reason);
-    let parts = bytes.split_at_checked(HEADER_BYTES);
-    let (header, body) = parts.ok_or_else(|| damage("it is truncated"))?;
+    let (header, body) = bytes.split_at_checked(HEADER_BYTES).ok_or_else(|| damage("it is truncated"))?;
     if !header.starts_with(MAGIC) {
         return Err(damage("its header is not recognised; a newer version of Onsale may have written it"));
     }

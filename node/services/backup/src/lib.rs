@@ -81,7 +81,6 @@ pub use self::history::{History, ReplayStart, Span};
 pub use self::playback::{Leaderless, idle_sales};
 pub use self::probe::ProbeFailure;
 pub use self::reader::{Backup, Snapshot};
-pub use self::shipping::Shipping;
 pub use self::store::{DerivedKey, MasterKeySource, Plaintext, Store};
 pub(crate) use self::target::ensure_complete;
 

@@ -19,7 +19,7 @@ use onsale_map::{GroupId, Map, ROOT_GROUP};
 pub use self::event::{LostChanges, Repair};
 pub use self::map::MapRepair;
 use crate::carry_over::newest_sales;
-use crate::cut::{RestoreState, each_entry, unpack};
+use crate::cut::{RestoreState, each_entry, newest_copy, unpack};
 use crate::reapply::Recording;
 use crate::scratch::Scratch;
 use crate::{Backup, Store, gap};
@@ -63,11 +63,7 @@ impl LostTail {
         }
         let (first, last) = (newest_sales(&state.groups), newest_sales(&state.later_groups));
         let mut events = BTreeSet::from_iter(first.keys().chain(last.keys()).copied());
-        let is_uncertain = |event: &u64| {
-            let mut groups = state.facts.incomplete.iter().filter_map(|group| state.groups.get(group));
-            groups.any(|group| group.sales.iter().any(|it| it.sale_id == *event))
-        };
-        events.retain(|event| first.get(event) != last.get(event) || is_uncertain(event));
+        events.retain(|event| first.get(event) != last.get(event) || is_incomplete(&state, *event));
         let complete_until_ms = backup.covered_until_ms().unwrap_or(0);
         Ok(LostTail { state, has_root, events, complete_until_ms })
     }
@@ -83,16 +79,14 @@ impl LostTail {
         let mut in_group = self.state.later_groups.get(&group).into_iter().flat_map(|it| &it.sales);
         let has_stayed = in_group.any(|it| Some(it) == newest);
         let [base, last] = snapshots.map(|it| it.map(unpack).transpose());
-        let facts = &self.state.facts;
-        let mut groups = facts.incomplete.iter().filter_map(|group| self.state.groups.get(group));
         Ok(LostChanges {
             id,
             base: base?,
             last: last?,
             layout: newest.map(|it| it.layout.clone()).unwrap_or_default(),
             has_stayed,
-            withdrawals: facts.withdrawals.get(&id).cloned().unwrap_or_default(),
-            is_incomplete: groups.any(|group| group.sales.iter().any(|it| it.sale_id == id)),
+            withdrawals: self.state.facts.withdrawals.get(&id).cloned().unwrap_or_default(),
+            is_incomplete: is_incomplete(&self.state, id),
         })
     }
 
@@ -145,11 +139,14 @@ impl LostTail {
 
     /// Returns an actor at the last shared entry, and at the end of the backup.
     fn snapshots(&self, id: u64) -> [Option<&SaleSnapshot>; 2] {
-        [&self.state.groups, &self.state.later_groups].map(|groups| {
-            let copies = groups.values().flat_map(|it| &it.sales).filter(|it| it.sale_id == id);
-            copies.max_by_key(|it| it.applied_index)
-        })
+        [&self.state.groups, &self.state.later_groups].map(|groups| newest_copy(groups, id))
     }
+}
+
+/// Returns whether the backup lacks a part of the log of the actor's group.
+fn is_incomplete(state: &RestoreState, id: u64) -> bool {
+    let groups = state.facts.incomplete.iter().filter_map(|group| state.groups.get(group));
+    groups.flat_map(|group| &group.sales).any(|it| it.sale_id == id)
 }
 
 /// Returns whether the backup has an entry that the surviving log lacks. Raft orders logs by their last term and index.

@@ -9,9 +9,9 @@ use onsale_domain::Sale;
 use onsale_log::v1 as log;
 use onsale_map::{GroupId, SaleEntry, SaleState};
 
-use crate::cut::{RestoreState, unpack};
+use crate::cut::{Groups, RestoreState, unpack};
 
-fn stored_in(groups: &BTreeMap<GroupId, log::GroupSnapshot>) -> impl Iterator<Item = (GroupId, &log::SaleSnapshot)> {
+fn stored_in(groups: &Groups) -> impl Iterator<Item = (GroupId, &log::SaleSnapshot)> {
     let actors = groups.iter().flat_map(|(group, state)| state.sales.iter().map(|it| (*group, it)));
     actors.filter(|(_, it)| SaleId(it.sale_id).is_organiser())
 }

@@ -117,8 +117,7 @@ impl Playback {
                 Item::Entry { entry, .. } => {
                     visit(&entry);
                     (self.index, self.entries) = (entry.index, self.entries + 1);
-                    let delivered = self.machine.deliver(entry).await;
-                    delivered.with_context(|| format!("group {group}"))?;
+                    self.machine.deliver(entry).await.with_context(|| format!("group {group}"))?;
                 }
                 Item::Digest { index, digest } => {
                     let actual = self.digest().await?;

@@ -11,7 +11,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use onsale_actors::codec::command::Scratch;
-use onsale_actors::codec::record::{self, Records};
+use onsale_actors::codec::record::Records;
 use onsale_actors::codec::snapshot;
 use onsale_core::bounds::PINNED_MS;
 use onsale_core::orders::Stage;
@@ -19,14 +19,14 @@ use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Phase;
 use onsale_core::seating::SectionPlanes;
 use onsale_domain::Sale;
-use onsale_domain::command::{Command, Service};
+use onsale_domain::command::Service;
 use onsale_domain::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Origin, VaultEntry};
 use onsale_domain::sale::state::SaleState;
 use onsale_log::v1 as log;
-use onsale_map::{GroupId, ROOT_GROUP, RootAuditLog};
+use onsale_map::{CollectMap as _, GroupId, ROOT_GROUP, RootAuditLog, level};
 use prost::Message as _;
 
-use crate::cut::{RestoreState, each_entry, horizon_ms, unpack};
+use crate::cut::{RestoreState, decode_service, each_entry, horizon_ms, newest_copy, sort_holds, unpack};
 use crate::playback::Playback;
 use crate::reapply::rebuild_planes;
 use crate::{Backup, ReplayStart, format_time, now_ms};
@@ -60,7 +60,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
     }
     // Search the logs for what the affected events lost.
     let events = restore.facts.future_dated.iter().chain(&restore.facts.expired);
-    let mut events: BTreeMap<_, _> = events.map(|event| (*event, Evidence::default())).collect();
+    let mut events = events.map(|event| (*event, Evidence::default())).collect_map();
     for group in backup.groups() {
         if group != ROOT_GROUP && !events.is_empty() {
             // This is not fatal, because the restore itself may not need the object that cannot be read.
@@ -72,12 +72,8 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
     // Correct each event. `rewritten` collects the names of the audit logs whose times change.
     let mut rewritten = Vec::new();
     for (event, evidence) in &mut events {
-        let [base, last] = [&restore.groups, &restore.later_groups].map(|groups| {
-            let sales = groups.values().flat_map(|state| &state.sales);
-            let copies = sales.filter(|it| it.sale_id == *event);
-            let newest = copies.max_by_key(|it| it.applied_index);
-            newest.map(unpack).transpose()
-        });
+        let [base, last] =
+            [&restore.groups, &restore.later_groups].map(|groups| newest_copy(groups, *event).map(unpack).transpose());
         let (base, Some(last)) = (base?, last?) else {
             continue;
         };
@@ -114,7 +110,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
             ));
         }
         for group in restore.groups.values_mut().chain(restore.later_groups.values_mut()) {
-            let level = onsale_map::level::from_proto(group.log_level.as_ref())?;
+            let level = level::of_group(group)?;
             for stored in group.sales.iter_mut().filter(|it| it.sale_id == *event) {
                 let state = evidence.correct(unpack(stored)?.export(), now_ms);
                 let encoded = snapshot::write(&state, level);
@@ -126,7 +122,7 @@ pub async fn undo(backup: &Backup, restore: &mut RestoreState, at_ms: Option<u64
     let last_audit_ms = restore.audit.iter().last().map_or(0, |it| it.at_ms);
     if !rewritten.is_empty() || last_audit_ms > horizon_ms() {
         for audit in [&mut restore.audit, &mut restore.later_audit] {
-            set_back_audit_log(audit, &rewritten, now_ms)?;
+            set_back_audit_log(audit, &rewritten, now_ms);
         }
         notes.push("times in the audit log are set back, so saved checkpoints may no longer match".into());
     }
@@ -142,9 +138,7 @@ async fn collect_evidence(
 ) -> anyhow::Result<()> {
     let (starts, horizon_ms) = (backup.history(group)?.starts(), horizon_ms());
     let mut current = None::<(ReplayStart, Playback)>;
-    for suspect in suspects(backup, group, point_ms, events)? {
-        let (index, event, at_ms) = (suspect.index, suspect.event, suspect.at_ms);
-        let expiries = suspect.expiries;
+    for Suspect { index, event, at_ms, expiries } in suspects(backup, group, point_ms, events)? {
         let covers = |start: &&ReplayStart| (start.first()..=start.end).contains(&index);
         let Some(start) = starts.iter().rfind(covers) else {
             continue;
@@ -195,16 +189,12 @@ fn suspects(
             };
             let mut expiries = Vec::new();
             for bytes in Records::new(&commands.records) {
-                if let Ok(request) = record::decode(bytes, &mut scratch)
-                    && let Command::Service(service) = request.command
-                {
-                    match *service {
-                        Service::EraseEnvelopes { numbers } => evidence.erasures.extend(numbers),
-                        Service::ExpireEnvelopes { starts_at_ms } if at_ms > point_ms.unwrap_or(horizon_ms) => {
-                            expiries.push(starts_at_ms);
-                        }
-                        _ => {}
+                match decode_service(bytes, &mut scratch) {
+                    Some(Service::EraseEnvelopes { numbers }) => evidence.erasures.extend(numbers),
+                    Some(Service::ExpireEnvelopes { starts_at_ms }) if at_ms > point_ms.unwrap_or(horizon_ms) => {
+                        expiries.push(starts_at_ms);
                     }
+                    _ => {}
                 }
             }
             // A batch is suspect if it is the event's first with a future time, or if it expires envelopes.
@@ -268,8 +258,7 @@ impl Evidence {
             return 0;
         };
         // Only envelopes under the same master key as the remaining ones are restored.
-        let first = vault.kept.iter().flatten().next();
-        let master = first.map(|it| it.envelope.master);
+        let master = vault.kept.iter().flatten().next().map(|it| it.envelope.master);
         let mut count = 0;
         for (number, item) in envelopes.filter(|(number, _)| !self.erasures.contains(number)) {
             if let Some(slot @ None) = vault.kept.get_mut(number as usize)
@@ -287,9 +276,9 @@ impl Evidence {
         let Some((jump_ms, before)) = &self.jump else {
             return;
         };
-        let pending = (before.payments.iter()).filter(|it| it.stage == Stage::Awaiting);
-        let pending = BTreeMap::from_iter(pending.map(|it| (it.hold, it)));
-        let mut payments = BTreeMap::from_iter(state.payments.drain(..).map(|it| (it.order, it)));
+        let pending = before.payments.iter().filter(|it| it.stage == Stage::Awaiting);
+        let pending = pending.map(|it| (it.hold, it)).collect_map();
+        let mut payments = state.payments.drain(..).map(|it| (it.order, it)).collect_map();
         let sold = BTreeSet::from_iter(state.orders.iter().map(|order| order.hold));
         let mut revived = BTreeSet::new();
         for hold in &before.holds {
@@ -311,10 +300,9 @@ impl Evidence {
         }
         // Restore the prices and contacts of the revived holds, and forget that they ended.
         state.payments = payments.into_values().collect();
-        state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+        sort_holds(state);
         state.ended.retain(|it| !revived.contains(&it.hold));
-        let prices = before.prices.of_holds.iter();
-        let prices = prices.filter(|(id, _)| revived.contains(id));
+        let prices = before.prices.of_holds.iter().filter(|(id, _)| revived.contains(id));
         state.prices.of_holds.extend(prices.cloned());
         state.prices.of_holds.sort_by_key(|(id, _)| *id);
         let envelopes = (0..).zip(before.vault.iter().flat_map(|it| &it.kept));
@@ -349,7 +337,7 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
         }
         clamp(&mut hold.placed_at_ms);
     }
-    state.holds.sort_by_key(|hold| (hold.deadline_ms, hold.id));
+    sort_holds(state);
     // The stored results and watermarks by which retried commands are recognised.
     for success in &mut state.successes {
         let early_ms = success.at_ms.saturating_sub(now_ms);
@@ -400,14 +388,9 @@ fn set_back(state: &mut SaleState, now_ms: u64) {
 
 /// Sets the audit log's times back, and drops the tree heads of the event logs with these name prefixes. The next
 /// checkpoint records them again.
-fn set_back_audit_log(audit: &mut RootAuditLog, rewritten: &[String], now_ms: u64) -> anyhow::Result<()> {
+fn set_back_audit_log(audit: &mut RootAuditLog, rewritten: &[String], now_ms: u64) {
     let is_stale = |head: &log::Seal| rewritten.iter().any(|it| head.log_name.starts_with(it));
     let records = audit.iter().filter(|it| !it.tree_head.as_ref().is_some_and(is_stale));
     let records = records.map(|it| log::AuditRecord { at_ms: it.at_ms.min(now_ms), ..it.clone() });
-    let stored = log::AuditSnapshot {
-        records: records.collect(),
-        secret: audit.secret().map(Vec::from).unwrap_or_default().into(),
-    };
-    *audit = RootAuditLog::decode(stored.encode_to_vec().into())?;
-    Ok(())
+    *audit = RootAuditLog::from_records(audit.secret(), records.collect());
 }

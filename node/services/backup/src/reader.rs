@@ -13,7 +13,7 @@ use onsale_cluster::machine::Committed;
 use onsale_cluster::restore::StandaloneRoot;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{BackupHead, BackupMark, MapEntry};
-use onsale_map::{GroupId, Map, ROOT_GROUP};
+use onsale_map::{CollectMap as _, GroupId, Map, ROOT_GROUP};
 use prost::Message as _;
 
 use crate::entries::Item;
@@ -54,8 +54,7 @@ impl Backup {
         // The heads are read first, so that the listings include everything that they refer to.
         let (heads, damaged_heads) = read_heads(&store)?;
         let dirs = store.dirs()?;
-        let ids = dirs.iter().filter_map(|name| layout::group_of(name));
-        let ids = ids.chain(heads.iter().map(|mark| mark.group_id));
+        let ids = dirs.iter().filter_map(|name| layout::group_of(name)).chain(heads.iter().map(|mark| mark.group_id));
         let mut groups = BTreeMap::new();
         for group in ids.chain([ROOT_GROUP]) {
             if let std::collections::btree_map::Entry::Vacant(slot) = groups.entry(group) {
@@ -83,8 +82,12 @@ impl Backup {
     /// Describes each object that is known to be damaged.
     pub(crate) fn damage(&self) -> impl Iterator<Item = String> {
         let objects = self.groups.values().flat_map(|history| &history.damaged);
-        let heads = self.damaged_heads.iter().cloned();
-        heads.chain(objects.map(|(_, damage)| damage.to_string()))
+        self.damaged_heads.iter().cloned().chain(objects.map(|(_, damage)| damage.to_string()))
+    }
+
+    /// Describes the holes that prevent restoring the latest state.
+    pub(crate) fn holes(&self) -> impl Iterator<Item = String> {
+        self.groups.iter().filter_map(|(group, history)| history.describe_hole(*group))
     }
 
     /// Returns the groups that have any data, starting with the root group.
@@ -93,8 +96,7 @@ impl Backup {
     }
 
     pub fn history(&self, group: GroupId) -> anyhow::Result<&History> {
-        let history = self.groups.get(&group);
-        history.with_context(|| format!("the backup has no data for group {group}"))
+        self.groups.get(&group).with_context(|| format!("the backup has no data for group {group}"))
     }
 
     /// Returns the sorted time ranges to which all groups can be restored.
@@ -127,9 +129,7 @@ impl Backup {
         // Drop a span that is now empty, or that still starts at 0 because no group was created.
         spans.retain(|span| (1..=span.until_ms).contains(&span.from_ms));
         if spans.is_empty() {
-            let mut groups = self.groups.iter();
-            let missing = groups.find_map(|(group, history)| history.describe_hole(*group));
-            bail!(missing.unwrap_or("the backup has no restore point that covers all groups yet".into()));
+            bail!(self.holes().next().unwrap_or("the backup has no restore point that covers all groups yet".into()));
         }
         Ok(spans)
     }
@@ -170,14 +170,12 @@ impl Backup {
 
     /// Returns the newest cluster map.
     pub fn map(&self) -> anyhow::Result<Map> {
-        let start = self.history(ROOT_GROUP)?.starts().pop();
-        let start = start.context("the backup has no cluster map yet")?;
+        let start = self.history(ROOT_GROUP)?.starts().pop().context("the backup has no cluster map yet")?;
         let root = StandaloneRoot::default();
         let machine = root.machine();
         let not_ready = "internal error: the root group's state machine did not finish immediately";
         if let Some(snapshot) = self.snapshot(ROOT_GROUP, &start)? {
-            let restored = machine.restore(snapshot.state).now_or_never();
-            restored.context(not_ready)??;
+            machine.restore(snapshot.state).now_or_never().context(not_ready)??;
         }
         for item in self.items(ROOT_GROUP, start.first()..start.end)? {
             if let Item::Entry { entry, .. } = item? {
@@ -201,9 +199,7 @@ impl Backup {
         let history = self.history(group)?;
         let mut chunks = history.outer_chunks();
         chunks.retain(|(chunk, _)| chunk.last >= range.start && chunk.first < range.end);
-        let heads = history.heads.iter();
-        let heads = heads.filter_map(|head| Some((head.index, head.digest?)));
-        let digests = heads.collect();
+        let digests = history.heads.iter().filter_map(|head| Some((head.index, head.digest?))).collect_map();
         Ok(Entries::new(&self.store, group, chunks, digests, range))
     }
 
@@ -215,8 +211,7 @@ impl Backup {
 
 fn creates_group(entry: &Committed) -> bool {
     let entry = MapEntry::decode(entry.payload.clone()).unwrap_or_default();
-    let mut changes = entry.changes.iter();
-    changes.any(|change| matches!(change.change, Some(Change::PutGroup(_))))
+    entry.changes.iter().any(|change| matches!(change.change, Some(Change::PutGroup(_))))
 }
 
 /// Returns the marks of all intact heads, and the errors of the others.

@@ -30,6 +30,7 @@ use onsale_domain::protocol::{Status, Transaction};
 use onsale_domain::sale::invariants;
 use onsale_domain::sale::state::SaleState;
 use onsale_log::v1 as log;
+use onsale_map::CollectMap as _;
 use prost::Message as _;
 
 use self::record::Versions;
@@ -79,8 +80,7 @@ impl Report {
 
 impl Recording {
     /// Returns `None` if `recorded` does not continue `base`.
-    pub fn new(base: SaleState, recorded: SaleState) -> Option<Recording> {
-        let (mut base, mut recorded) = (base, recorded);
+    pub fn new(mut base: SaleState, mut recorded: SaleState) -> Option<Recording> {
         // A recording has the secret of gift card codes only if the event may have lost it.
         if let (Some(first), Some(last)) = (&mut base.extensions.gift_cards, &mut recorded.extensions.gift_cards)
             && Arc::make_mut(first).remove_secret()
@@ -181,7 +181,7 @@ impl Recording {
     fn plan(&self, versions: &Versions<'_>, current: &SaleState, choices: &Choices) -> plan::Plan {
         let reversed = self.reversed_orders(current);
         let first = plan::make(versions, choices, &reversed);
-        let orphans = BTreeMap::from_iter(first.records.keys().filter_map(|id| {
+        let orphans = first.records.keys().filter_map(|id| {
             let (event, old) = self.recorded.extensions.purchases.orders.get(id)?.parent?;
             let [_, _, now] = versions.get(*id);
             (now.order.is_none() && choices.skipped.contains(&old.0)).then(|| {
@@ -189,7 +189,8 @@ impl Recording {
                 let reason = format!("it depends on order {old} of event {event}");
                 (*id, reason + ", which is not reinstated")
             })
-        }));
+        });
+        let orphans = orphans.collect_map();
         if orphans.is_empty() {
             return first;
         }

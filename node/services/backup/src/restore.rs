@@ -104,8 +104,7 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
     let node = match &options.node {
         Some(node) => node.clone(),
         None => {
-            let mut nodes = state.later_map.nodes.values();
-            let first = nodes.find(|node| node.state == NodeState::Active);
+            let first = state.later_map.nodes.values().find(|node| node.state == NodeState::Active);
             let hint = "the backup lists no active node. Pass a node's configuration with --config";
             first.context(hint)?.clone()
         }
@@ -114,15 +113,14 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
     // later changes that must survive a restore.
     let mut notes = Vec::from_iter(backup.damage().map(|damage| format!("skipped: {damage}")));
     notes.extend(premature::undo(&backup, &mut state, options.at_ms).await?);
-    let converged = converge::settle_sales(&backup, complete_ms, &mut state.later_groups)?;
-    notes.extend(converged);
+    notes.extend(converge::settle_sales(&backup, complete_ms, &mut state.later_groups)?);
     notes.extend(converge::describe_lost_upgrade(&state));
     if options.at_ms.is_none() {
         state.groups.clone_from(&state.later_groups);
     } else {
-        let groups = backup.groups.iter();
-        let holes = groups.filter_map(|(group, history)| history.describe_hole(*group));
-        notes.extend(holes.map(|hole| format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")));
+        notes.extend(
+            backup.holes().map(|hole| format!("{hole}. Orders and refunds from that point on are NOT in {GAP_FILE}")),
+        );
         state.awaits_reinstatement = options.fences;
         state.reinstates = options.fences && !options.is_reviewed;
         later_orders::keep_log_level(&mut state)?;
@@ -155,8 +153,7 @@ pub(crate) async fn restore_into(backup: &Backup, options: &Options, mut target:
     // Decide which old nodes rejoin the restored one, and which it fences off.
     let encrypted = EncryptedSamples::sample(&state.map, &state.groups)?;
     let rejoining = target.is_in_place.then(|| {
-        let nodes = state.later_map.nodes.values();
-        let others = nodes.filter(|it| it.id != node.id && it.state == NodeState::Active);
+        let others = state.later_map.nodes.values().filter(|it| it.id != node.id && it.state == NodeState::Active);
         Vec::from_iter(others.map(|it| it.id))
     });
     // The map's `fencing` lists the old data directories that the restored node fences off.
@@ -267,8 +264,7 @@ async fn replay(backup: &Backup, at_ms: Option<u64>) -> anyhow::Result<(RestoreS
     let ends = backup.groups.values().map(|history| history.spans().pop());
     let ends_ms = ends.map(|span| span.map_or(0, |span| span.until_ms));
     let complete_ms = ends_ms.fold(now_ms(), u64::min);
-    let mut groups = backup.groups.iter();
-    let hole = groups.find_map(|(group, history)| history.describe_hole(*group));
+    let hole = backup.holes().next();
     let mut state = match (at_ms, hole) {
         (None, None) => RestoreState::latest(backup).await?,
         (None, Some(missing)) => {
@@ -362,8 +358,7 @@ impl Restored {
         }
         for channel in &self.gap.channels {
             let count = |kinds: &[Acknowledged]| {
-                let lines = channel.lines.iter();
-                lines.filter(|line| kinds.contains(&line.request.acknowledged)).count()
+                channel.lines.iter().filter(|line| kinds.contains(&line.request.acknowledged)).count()
             };
             writeln!(
                 f,

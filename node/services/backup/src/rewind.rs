@@ -25,11 +25,9 @@ use onsale_domain::event::policy::Policy;
 use onsale_domain::orders::vault::{Purpose, Terms, VaultHeader, VaultState};
 use onsale_domain::sale::after_sale::{AfterSaleHeader, AfterSaleState, EventStatus};
 use onsale_domain::sale::state::SaleState;
-use onsale_log::v1::AuditSnapshot;
 use onsale_map::{Map, RootAuditLog, UndoneChanges};
 use onsale_plan::names::{SeatRange, seat_names};
 use onsale_proto::channel::v1::SeatMap;
-use prost::Message as _;
 
 use crate::now_ms;
 
@@ -412,8 +410,7 @@ pub fn stop_sales(event: u64, state: &mut SaleState, map: &mut Map) -> Option<St
         state.note = note.to_owned();
     }
     let is_draft = map.listings.get(&event).is_some_and(|it| it.0.is_draft);
-    let entry = map.sales.get_mut(&event);
-    let opens_ms = entry.map(|it| &mut it.details.sale_opens_at_ms);
+    let opens_ms = map.sales.get_mut(&event).map(|it| &mut it.details.sale_opens_at_ms);
     // A scheduled opening counts only if it is set (not 0) and the sale has not opened yet.
     let opens_ms = opens_ms.filter(|at_ms| **at_ms > 0 && state.phase == Phase::Announced);
     if state.phase != Phase::Open && !opens_by_itself(state) && opens_ms.is_none() {
@@ -466,20 +463,10 @@ pub(crate) fn resume_reinstated(state: &mut SaleState) -> bool {
 
 /// Undoes the later records of the cluster's audit log, because they contain tree heads of events' records that are
 /// undone too. Keeps the key that signs checkpoints.
-pub(crate) fn rewind_audit_log(
-    audit: &mut RootAuditLog,
-    last: &RootAuditLog,
-    notes: &mut Vec<String>,
-) -> anyhow::Result<()> {
+pub(crate) fn rewind_audit_log(audit: &mut RootAuditLog, last: &RootAuditLog, notes: &mut Vec<String>) {
     let lost = last.len().saturating_sub(audit.len());
     if lost > 0 {
         notes.push(format!("undone: {lost} records of the cluster's audit log"));
     }
-    let secret = audit.secret().or(last.secret());
-    let stored = AuditSnapshot {
-        records: audit.iter().cloned().collect(),
-        secret: secret.map(Vec::from).unwrap_or_default().into(),
-    };
-    *audit = RootAuditLog::decode(stored.encode_to_vec().into())?;
-    Ok(())
+    *audit = RootAuditLog::from_records(audit.secret().or(last.secret()), audit.iter().cloned().collect());
 }

@@ -10,15 +10,16 @@ use std::time::{Duration, Instant};
 use onsale_api::backup::{BackupDestination, BackupStatus};
 use onsale_cluster::Cluster;
 use onsale_map::{ROOT_GROUP, Term};
+use onsale_units::lock;
 use prometheus::Registry;
 
 use crate::generations::Lineage;
 use crate::metrics::BackupMetrics;
 pub use crate::probe::Probe;
-use crate::shipping::{Observed, lock};
+use crate::shipping::{Observed, Shipping};
 pub use crate::store::AddressFilter;
 pub use crate::target::SETTINGS_COPY;
-use crate::{BackupConfig, ProbeFailure, Shipping, Store, format_time, now_ms};
+use crate::{BackupConfig, ProbeFailure, Store, format_time, now_ms};
 
 /// The threshold of the alert `BackupBehind`.
 pub const LAG_S_MAX: f64 = 20.0;

@@ -16,7 +16,7 @@ mod uploads;
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::thread::{self, JoinHandle};
 use std::time::{Duration, Instant};
 
@@ -24,8 +24,8 @@ use anyhow::Context as _;
 use bytes::Bytes;
 use onsale_cluster::{Cluster, ReplicaState};
 use onsale_log::v1::{BackupDrill, BackupHead, BackupMark};
-use onsale_map::{GroupId, ROOT_GROUP};
-use prometheus::Registry;
+use onsale_map::{CollectMap as _, GroupId, ROOT_GROUP};
+use onsale_units::lock;
 use tokio::runtime::Handle;
 
 use self::shipper::Shipper;
@@ -45,8 +45,11 @@ const LOG_INTERVAL: Duration = Duration::from_secs(60);
 /// The number of shipping rounds between reads of the last drill and the heads.
 const MONITOR_ROUNDS: u32 = 5;
 
-/// The handle of a node's backup, which may be off.
-pub struct Shipping(Option<(Arc<Shared>, JoinHandle<()>)>);
+/// The handle of a running backup.
+pub(crate) struct Shipping {
+    shared: Arc<Shared>,
+    supervisor: JoinHandle<()>,
+}
 
 /// Each group's mark, and the monotonic time up to which it is known to be complete: when this node began to confirm
 /// that it was still the leader.
@@ -89,20 +92,7 @@ pub(crate) struct Shared {
 }
 
 impl Shipping {
-    /// Starts the threads, if there is a store. Must be called on the node's runtime.
-    pub fn start(
-        config: &BackupConfig,
-        store: Option<Store>,
-        cluster: &Cluster,
-        registry: &Registry,
-    ) -> anyhow::Result<Shipping> {
-        let metrics = BackupMetrics::new(registry)?;
-        let Some(store) = store else {
-            return Ok(Shipping(None));
-        };
-        Shipping::launch(config, store, cluster, metrics)
-    }
-
+    /// Starts the threads. Must be called on the node's runtime.
     pub(crate) fn launch(
         config: &BackupConfig,
         store: Store,
@@ -132,26 +122,20 @@ impl Shipping {
         shared.spawn("backup-watch", |shared| shared.monitor())?;
         shared.spawn("backup-upkeep", |shared| maintenance::run(shared))?;
         let supervisor = shared.spawn("backup", |shared| shared.supervise(heads))?;
-        Ok(Shipping(Some((shared, supervisor))))
+        Ok(Shipping { shared, supervisor })
     }
 
     pub(crate) fn observed(&self) -> Observed {
-        let Some((shared, _)) = &self.0 else {
-            return Observed::default();
-        };
-        let mut observed = lock(&shared.observed).clone();
-        observed.marks.extend(lock(&shared.published).values().map(|(mark, _)| *mark));
+        let mut observed = lock(&self.shared.observed).clone();
+        observed.marks.extend(lock(&self.shared.published).values().map(|(mark, _)| *mark));
         observed
     }
 
     /// Ships the remaining entries and stops, or gives up after `limit`.
     pub async fn finish(&self, limit: Duration) {
-        let Some((shared, supervisor)) = &self.0 else {
-            return;
-        };
-        shared.is_stopping.store(true, Ordering::Release);
+        self.shared.is_stopping.store(true, Ordering::Release);
         let deadline = Instant::now() + limit;
-        while !supervisor.is_finished() {
+        while !self.supervisor.is_finished() {
             if Instant::now() > deadline {
                 return tracing::warn!(
                     "the last log entries may be missing from the backup because the store is \
@@ -369,10 +353,8 @@ impl Shared {
                 (lag, *lock(&self.behind_since)) = (LagTracker::default(), None);
             } else {
                 let groups = map.groups.keys().chain([&ROOT_GROUP]);
-                let mut committed: BTreeMap<GroupId, u64> = groups.map(|group| (*group, 0)).collect();
-                for status in self.cluster.status() {
-                    committed.insert(status.group, status.committed);
-                }
+                let local = self.cluster.status().into_iter().map(|status| (status.group, status.committed));
+                let committed = groups.map(|group| (*group, 0)).chain(local).collect_map();
                 let now = Instant::now();
                 let heads = read_heads(&self.store).map(|(heads, _)| heads);
                 *lock(&self.behind_since) = lag.update(now, &committed, heads.as_deref().unwrap_or_default());
@@ -387,8 +369,7 @@ impl Shared {
 
     fn read_drill(&self) -> anyhow::Result<()> {
         let started_ms = self.claim()?.started_ms();
-        let bytes = self.store.get(layout::DRILL)?;
-        let drill = bytes.map(|it| layout::decode::<BackupDrill>(layout::DRILL, &it));
+        let drill = self.store.get(layout::DRILL)?.map(|it| layout::decode::<BackupDrill>(layout::DRILL, &it));
         let drill_ms = drill.transpose()?.map(|it| it.at_ms);
         lock(&self.observed).drill_ms = drill_ms;
         let at_ms = drill_ms.unwrap_or(started_ms);
@@ -397,8 +378,7 @@ impl Shared {
     }
 
     pub fn led_groups(&self) -> Vec<GroupId> {
-        let all = self.cluster.status().into_iter();
-        let led_groups = all.filter(|status| status.state == ReplicaState::Leader);
+        let led_groups = self.cluster.status().into_iter().filter(|status| status.state == ReplicaState::Leader);
         led_groups.map(|status| status.group).collect()
     }
 
@@ -451,8 +431,4 @@ fn diverged(store: &Store) -> anyhow::Error {
          restart the nodes",
         layout::DIVERGED
     )
-}
-
-pub(crate) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -119,14 +119,12 @@ impl Store {
     }
 
     pub(crate) fn get(&self, name: &str) -> anyhow::Result<Option<Bytes>> {
-        let object = self.backend.get(name);
-        let object = object.with_context(|| format!("cannot read {self}/{name}"))?;
-        object.map(|object| self.decrypt(name, object)).transpose()
+        self.get_plain(name)?.map(|object| self.decrypt(name, object)).transpose()
     }
 
     /// Needs no key.
     pub(crate) fn contains(&self, name: &str) -> anyhow::Result<bool> {
-        Ok(self.backend.get(name).with_context(|| format!("cannot read {self}/{name}"))?.is_some())
+        Ok(self.get_plain(name)?.is_some())
     }
 
     /// Reads an object that was listed.
@@ -165,23 +163,19 @@ impl Store {
     }
 
     pub(crate) fn list_after(&self, dir: &str, after: &str) -> anyhow::Result<Vec<ObjectInfo>> {
-        let result = self.backend.list(dir, after);
-        result.with_context(|| format!("cannot list {self}/{dir}"))
+        self.backend.list(dir, after).with_context(|| format!("cannot list {self}/{dir}"))
     }
 
     pub(crate) fn dirs(&self) -> anyhow::Result<Vec<String>> {
-        let result = self.backend.dirs();
-        result.with_context(|| format!("cannot list {self}"))
+        self.backend.dirs().with_context(|| format!("cannot list {self}"))
     }
 
     pub(crate) fn has_top_level_objects(&self) -> anyhow::Result<bool> {
-        let result = self.backend.has_top_level_objects();
-        result.with_context(|| format!("cannot list {self}"))
+        self.backend.has_top_level_objects().with_context(|| format!("cannot list {self}"))
     }
 
     pub(crate) fn delete(&self, name: &str) -> anyhow::Result<()> {
-        let result = self.writable()?.delete(name);
-        result.with_context(|| format!("cannot delete {self}/{name}"))
+        self.writable()?.delete(name).with_context(|| format!("cannot delete {self}/{name}"))
     }
 
     /// Deletes objects, several at a time and roughly in order.
@@ -190,8 +184,7 @@ impl Store {
             std::thread::scope(|scope| {
                 let spawn = |name| std::thread::Builder::new().spawn_scoped(scope, move || self.delete(name));
                 let deletions: Vec<_> = names.iter().map(|name| spawn(name)).collect();
-                let mut deletions = deletions.into_iter();
-                deletions.try_for_each(|deletion| {
+                deletions.into_iter().try_for_each(|deletion| {
                     deletion?
                         .join()
                         .map_err(|_| anyhow!("internal error: a thread panicked while deleting backup objects"))?

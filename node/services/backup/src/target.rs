@@ -42,7 +42,7 @@ pub const MIGRATION_RECORD: &str = "migration.json";
 
 /// Everything that a node keeps in its data directory. A restore carries none of it over.
 pub const DATA_FILES: &[&str] = &[
-    // Written from the backup. `cluster::restore::Note` declares the small files beside the snapshots.
+    // Written from the backup. `cluster::restore::MetadataFile` declares the small files beside the snapshots.
     "log",
     "snapshots",
     onsale_cluster::uploads::DIRECTORY,
@@ -121,9 +121,7 @@ impl Target {
             }
             lock => lock.with_context(context)?,
         };
-        let mut builder = fs::DirBuilder::new();
-        builder.mode(0o700).recursive(true);
-        builder.create(unfinished).with_context(context)?;
+        fs::DirBuilder::new().mode(0o700).recursive(true).create(unfinished).with_context(context)?;
         Ok(Target { dir: dir.to_owned(), is_in_place: true, predecessor: None, _lock: lock })
     }
 

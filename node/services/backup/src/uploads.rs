@@ -36,8 +36,7 @@ pub fn list(store: &Store, dir: &str) -> anyhow::Result<BTreeSet<String>> {
 /// Returns a verified picture. The error is a `Damage` if it is missing or wrong.
 pub fn read(store: &Store, upload: &PutUpload) -> anyhow::Result<Bytes> {
     let name = object_name(&upload.id);
-    let content = store.get(&name)?;
-    let content = content.ok_or_else(|| Damage::new(&name, "it is missing"))?;
+    let content = store.get(&name)?.ok_or_else(|| Damage::new(&name, "it is missing"))?;
     ensure!(is_intact(upload, &content), Damage::new(&name, "it does not match its hash"));
     Ok(content)
 }

@@ -56,9 +56,7 @@ impl Resources {
         let fonts = Fonts::load(&config.fonts)?;
         Ok(Resources { languages, printer: Printer::new(fonts) })
     }
-}
 
-impl Resources {
     /// Returns the organiser as the head and the foot of an email show it.
     pub fn organiser(&self, profile: &Profile, tag: &str, with_logo: bool) -> onsale_post::Organiser {
         let logo = profile.logo.as_ref();
@@ -146,7 +144,6 @@ impl RenderContext {
     /// Names a seat, such as `Stalls, Row 6, Seat 18`. For a trip, the section names the first and the last stop.
     pub fn seat_label(&self, ticket: &Ticket, language: &str) -> String {
         let texts = self.resources.languages.find(language).locale();
-        let place = (ticket.place, ticket.last_section);
-        self.performance.seat_name(texts, language, &self.map, &self.tables, place)
+        self.performance.seat_name(texts, language, &self.map, &self.tables, ticket.place, ticket.last_section)
     }
 }

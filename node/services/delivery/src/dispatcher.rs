@@ -114,10 +114,10 @@ impl Dispatcher {
             oauth.store_dir.clone_from(&token_dir);
         }
         let opened = with_store.open().map_err(|reason| anyhow!(reason))?;
-        let destinations = opened.into_iter().map(|opened| {
-            let name = opened.0.name.clone();
+        let destinations = opened.into_iter().map(|(config, adapter)| {
+            let name = config.name.clone();
             let breaker = breakers.get_or_create(Kind::Post, &name);
-            let destination = Destination::new(opened, breaker, metrics.clone());
+            let destination = Destination::new(config, adapter, breaker, metrics.clone());
             (name, Arc::new(destination))
         });
         let mut defaults = config.destinations.clone();

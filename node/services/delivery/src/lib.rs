@@ -8,7 +8,6 @@ pub mod dispatcher;
 mod invoice_pdf;
 mod invoices;
 pub mod links;
-pub mod lock;
 mod message_id;
 pub mod messages;
 mod notices;

@@ -160,7 +160,7 @@ impl Draft {
     }
 
     /// Reads the confirmation of an order whose tickets go into the email of its basket's first event.
-    pub fn basket_section(sale: &Sale, order: OrderId) -> Option<Draft> {
+    pub(crate) fn basket_section(sale: &Sale, order: OrderId) -> Option<Draft> {
         if !sale.shares_basket_email(order) {
             return None;
         }
@@ -223,7 +223,7 @@ impl Draft {
     }
 
     /// Returns the order, partner and time of a notice that may bring a buyer an invoice or a credit note.
-    pub fn billed_order(&self) -> Option<(OrderId, PartnerId, u64)> {
+    pub(crate) fn billed_order(&self) -> Option<(OrderId, PartnerId, u64)> {
         let Subject::Notice(_, contact, partner, _) = &self.subject else {
             return None;
         };
@@ -236,7 +236,7 @@ impl Draft {
     }
 
     /// Returns the order, if the message confirms a purchase to its buyer.
-    pub fn confirmed_order(&self) -> Option<OrderId> {
+    pub(crate) fn confirmed_order(&self) -> Option<OrderId> {
         let is_purchase = matches!(&self.subject, Subject::Notice(facts, ..) if facts.occasion.is_checkout());
         self.order.filter(|_| is_purchase)
     }

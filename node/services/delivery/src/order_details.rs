@@ -130,8 +130,7 @@ impl WholeOrder {
         let reversals = self.after_sale.money.iter().flat_map(|money| &money.reversals);
         let rows = reversals.zip(&self.notes).map(|(reversal, note)| {
             let note = decryptor.decrypt(note.as_ref())?.note;
-            let seats = reversal.seats.iter();
-            let places = seats.map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
+            let places = reversal.seats.iter().map(|&(section, seat)| place_name(map, SeatRef { section, seat }));
             Ok::<_, Rejection>(CaseReversal {
                 at: timestamp::format(reversal.at_ms as i64),
                 reason: reason_name(reversal.reason).into(),

@@ -10,13 +10,14 @@ pub(crate) mod kernel;
 mod tests;
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_actors::clock::{Clock, DisciplinedClock, Gap, believes_own_clock, median_ms};
 use onsale_api::responses::ClockState;
 use onsale_api::text::time_text;
 use onsale_cluster::components::WallClock;
+use onsale_units::lock;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
@@ -316,7 +317,7 @@ impl NodeClock {
     }
 
     fn lock(&self) -> MutexGuard<'_, Inner> {
-        self.inner.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.inner)
     }
 }
 

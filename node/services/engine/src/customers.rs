@@ -20,12 +20,14 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::future::{BoxFuture, join_all};
 use futures::{FutureExt as _, StreamExt as _, stream};
+use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::{Answer, FailureReason};
-use onsale_actors::sale::ReadFailure;
 use onsale_api::privacy::{Person, normalize};
+use onsale_api::sets::set_of;
 use onsale_cluster::{Cluster, author};
 use onsale_core::ids::{IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_core::stored::Stored as _;
+use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::customers::{Contact, Customer, FindCustomers, Key, Lookup, NodeCall, Selection, Viewer};
 use onsale_domain::sale::organiser::NumberedQuery;
@@ -36,7 +38,7 @@ use tokio::time::{Instant, sleep, timeout_at};
 use crate::invoices::{Invoices, OrderInvoices};
 use crate::organisers::{Freshness, Organisers};
 use crate::privacy::MasterKeys;
-use crate::routing::{ClusterRouter, CustomerService, Router};
+use crate::routing::{ClusterRouter, CustomerService, Router, read_failed};
 
 pub const CONCURRENT_CALLS: usize = 16;
 /// The most contacts of one address that an export, an erasure or a correction covers.
@@ -56,6 +58,13 @@ pub struct Customers {
     progress: feed::Progress,
     buyers: segments::Cache,
     pub invoices: Arc<Invoices>,
+}
+
+/// What a refresh waits for.
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Wanted {
+    Contacts,
+    ContactsAndRemovals,
 }
 
 /// A decrypted contact.
@@ -123,7 +132,7 @@ pub(crate) async fn merged_contacts(
     if others(customers.find(organiser, lookup(), 0).await?).is_none() {
         return Ok(Vec::new());
     }
-    customers.refresh(organiser, true).await?;
+    customers.refresh(organiser).await?;
     let customer = others(customers.find(organiser, lookup(), CONTACTS_MAX).await?);
     let (found, result) = customers.contacts(organiser, customer.as_slice(), None).await;
     result?;
@@ -137,8 +146,8 @@ pub(crate) async fn scrub(router: &dyn Router, actors: Vec<u64>, indexes: &mut I
         return Ok(());
     };
     let map = customers.cluster.map();
-    let names = BTreeSet::from_iter(actors.iter().filter_map(|id| Some(map.actor(*id)?.organiser.clone())));
-    let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh(name, false)));
+    let names = set_of(actors.iter().filter_map(|id| Some(map.actor(*id)?.organiser.clone())));
+    let refreshes = Vec::from_iter(names.iter().map(|name| customers.refresh_with_removals(name)));
     for result in run_all(refreshes).await {
         result?;
     }
@@ -193,8 +202,17 @@ impl Customers {
         service.downcast().ok()
     }
 
-    /// Waits until the organiser has every acknowledged contact. Unless it is quick, also every removal.
-    pub fn refresh<'a>(&'a self, organiser: &'a str, is_quick: bool) -> BoxFuture<'a, Result<(), Unavailable>> {
+    /// Waits until the organiser has every acknowledged contact.
+    pub fn refresh<'a>(&'a self, organiser: &'a str) -> BoxFuture<'a, Result<(), Unavailable>> {
+        self.ask_to_feed(organiser, Wanted::Contacts)
+    }
+
+    /// Like `refresh`, but also waits for every removal.
+    pub fn refresh_with_removals<'a>(&'a self, organiser: &'a str) -> BoxFuture<'a, Result<(), Unavailable>> {
+        self.ask_to_feed(organiser, Wanted::ContactsAndRemovals)
+    }
+
+    fn ask_to_feed<'a>(&'a self, organiser: &'a str, wanted: Wanted) -> BoxFuture<'a, Result<(), Unavailable>> {
         let attempt = move || {
             let (map, mut by_node) = (self.cluster.map(), BTreeMap::<_, Vec<SaleId>>::new());
             for event in map.sales.values().filter(|it| it.organiser == organiser && it.state != SaleState::Reserved) {
@@ -202,7 +220,7 @@ impl Customers {
             }
             let calls = by_node.into_values().map(|events| {
                 let (first, organiser) = (events[0], organiser.to_owned());
-                self.call(first, &NodeCall::Feed { organiser, events, is_quick })
+                self.call(first, &NodeCall::Feed { organiser, events, is_quick: wanted == Wanted::Contacts })
             });
             join_all(calls).map(|results| results.into_iter().try_for_each(|it| it.map(drop))).boxed()
         };
@@ -277,7 +295,7 @@ impl Customers {
     ) -> BoxFuture<'a, Result<Vec<Found>, Unavailable>> {
         Box::pin(async move {
             let (call, failed) = (NodeCall::Read { selection, viewer }, Unavailable(event.0));
-            let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
+            let bytes = self.call_with_retries(event, call).await?;
             let mut found = Vec::new();
             for contact in Vec::<Contact>::from_bytes(&bytes).ok_or(failed)? {
                 let master = self.router.master_file().open().map_err(|_| failed)?;
@@ -297,11 +315,11 @@ impl Customers {
         orders: Vec<OrderId>,
         replaces_receipt: bool,
     ) -> BoxFuture<'_, Result<Vec<OrderInvoices>, Unavailable>> {
-        Box::pin(async move {
-            let call = NodeCall::Invoices { orders, replaces_receipt };
-            let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
-            Vec::from_bytes(&bytes).ok_or(Unavailable(event.0))
-        })
+        self.ask_event(event, NodeCall::Invoices { orders, replaces_receipt }).boxed()
+    }
+
+    fn call_with_retries(&self, event: SaleId, call: NodeCall) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
+        retry(event, move || self.call(event, &call)).boxed()
     }
 
     fn call<'a>(&'a self, event: SaleId, call: &NodeCall) -> BoxFuture<'a, Result<Bytes, FailureReason>> {
@@ -345,13 +363,11 @@ impl CustomerService for Customers {
                 }
                 NodeCall::Buyers { filters, may_be_stale } => self.read_buyers(event, filters, may_be_stale).await,
                 NodeCall::Vouchers => {
-                    let read = |sale: &onsale_domain::Sale, _: u64| sale.issued_vouchers().to_bytes();
+                    let read = |sale: &Sale, _| sale.issued_vouchers().to_bytes();
                     self.read_latest(event, read).await
                 }
                 NodeCall::CardUse { cards } => {
-                    let read = move |sale: &onsale_domain::Sale, _: u64| {
-                        cards.iter().any(|it| sale.has_used_card(*it)).to_bytes()
-                    };
+                    let read = move |sale: &Sale, _| cards.iter().any(|it| sale.has_used_card(*it)).to_bytes();
                     self.read_latest(event, read).await
                 }
                 NodeCall::Demand { purchase } => {
@@ -359,7 +375,7 @@ impl CustomerService for Customers {
                 }
                 NodeCall::Usage { purchase, inboxes } => self.read_usage(event, purchase, inboxes).await,
                 NodeCall::Unanswered { hold, answered } => {
-                    let read = move |sale: &onsale_domain::Sale, _: u64| {
+                    let read = move |sale: &Sale, _| {
                         sale.unanswered_question(hold, &answered).map(|it| it.label.clone()).to_bytes()
                     };
                     self.read_latest(event, read).await
@@ -380,11 +396,11 @@ impl From<Unavailable> for FailureReason {
     }
 }
 
-fn read_failed(failure: ReadFailure) -> FailureReason {
-    match failure {
-        ReadFailure::Frozen => FailureReason::SaleFrozen,
-        ReadFailure::Stopped | ReadFailure::Unproved(_) => FailureReason::NoLeader,
-    }
+/// Returns an event's local replica, after proving that it leads.
+async fn leading_replica(router: &ClusterRouter, event: SaleId) -> Result<SaleHandle, FailureReason> {
+    let replica = router.replica(event).ok_or(FailureReason::NoLeader)?;
+    replica.read_barrier().await.map_err(read_failed)?;
+    Ok(replica)
 }
 
 /// Repeats a call while its leader is unavailable.

@@ -5,7 +5,6 @@ use std::time::Duration;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
-use onsale_actors::sale::ReadFailure;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_domain::event::queries::EventQuery;
@@ -14,7 +13,7 @@ use onsale_log::peer::v1::call_actor_request::Call;
 use onsale_log::peer::v1::{CallActorRequest, OrganiserQuery};
 
 use self::FailureReason::{BadRequest, NoLeader};
-use crate::routing::{LeaderLocation, Router};
+use crate::routing::{LeaderLocation, Router, read_failed};
 
 const TIMEOUT: Duration = Duration::from_secs(4);
 const RETRY_DELAY: Duration = Duration::from_millis(25);
@@ -51,9 +50,5 @@ async fn read_once(router: &dyn Router, event: SaleId, query: OrganiserQuery) ->
     let replica = router.replica(event).ok_or(NoLeader)?;
     replica.read_barrier().await.map_err(|_| NoLeader)?;
     let result = replica.read_now(move |sale, now_ms| sale.answer(query.number, &query.arguments, now_ms));
-    match result.await {
-        Ok(bytes) => bytes.map(Bytes::from).ok_or(BadRequest),
-        Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),
-        Err(ReadFailure::Stopped | ReadFailure::Unproved(_)) => Err(NoLeader),
-    }
+    result.await.map_err(read_failed)?.map(Bytes::from).ok_or(BadRequest)
 }

@@ -9,13 +9,14 @@ mod holds;
 
 use std::hash::Hasher as _;
 use std::sync::atomic::{AtomicBool, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use arc_swap::ArcSwap;
 use onsale_api::feature_flags::{Behaviour, CohortCounts};
 use onsale_core::ids::{ChannelId, PartnerId, SaleId};
 use onsale_log::v1::PutRelease;
 use onsale_map::{BUCKETS, Map};
+use onsale_units::lock;
 use siphasher::sip::SipHasher24;
 
 use self::canary::Canary;
@@ -88,7 +89,7 @@ impl FeatureFlag {
     }
 
     pub(crate) fn canary(&self) -> MutexGuard<'_, Canary> {
-        self.canary.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.canary)
     }
 }
 

@@ -97,7 +97,8 @@ impl Performance {
         tag: &str,
         map: &SeatMap,
         tables: &[u16],
-        (place, last_section): (SeatRef, u16),
+        place: SeatRef,
+        last_section: u16,
     ) -> String {
         let run = SeatRange { section: place.section, first: place.seat, count: 1 };
         let Some(seat) = seat_names(map, run).pop() else {

@@ -18,6 +18,7 @@ use std::time::Duration;
 use futures::future::BoxFuture;
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
+use onsale_api::sets::set_of;
 use onsale_core::ids::{OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
@@ -30,6 +31,7 @@ use onsale_map::Indexes;
 use tokio::time::Instant;
 
 use self::events::Events;
+use crate::customers::{Customers, Unavailable};
 use crate::privacy::MasterKeys;
 use crate::routing::Router;
 
@@ -52,6 +54,13 @@ pub enum SearchFailure {
     /// This event has no reachable leader, or is frozen.
     Unread(u64),
     NotReady,
+}
+
+/// Who has asked for a person's data. Only staff may follow the links that could lead to a stranger's.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum Requester {
+    Staff,
+    Partner,
 }
 
 pub struct Entry {
@@ -102,6 +111,12 @@ pub struct Search {
 impl From<Rejection> for SearchFailure {
     fn from(rejection: Rejection) -> Self {
         SearchFailure::Rejected(rejection)
+    }
+}
+
+impl From<Unavailable> for SearchFailure {
+    fn from(Unavailable(actor): Unavailable) -> Self {
+        SearchFailure::Unread(actor)
     }
 }
 
@@ -169,7 +184,7 @@ impl Search {
         }
         findings.matched = findings.entries.keys().copied().collect();
         if matches!(wanted, Criterion::Text(Field::Subject(_), _)) {
-            let scopes: BTreeSet<_> = findings.entries().map(|entry| self.scope(entry)).collect();
+            let scopes = set_of(findings.entries().map(|entry| self.scope(entry)));
             findings.is_ambiguous = scopes.len() > 1;
         }
         Ok(findings)
@@ -244,7 +259,7 @@ impl Search {
         let (Criterion::Text(field, text), Some(key)) = (wanted, master) else {
             return self.tagged(event_id, master, wanted, None).await;
         };
-        let mut tags = BTreeSet::from_iter(key.equivalent_tags(event_id, *field, text));
+        let mut tags = set_of(key.equivalent_tags(event_id, *field, text));
         // Only names are normalised. That is safe, because a name never selects what is exported or erased.
         if *field == Field::Name {
             tags.extend(key.name_tags(event_id, text));
@@ -362,44 +377,47 @@ fn check_limit(count: usize, max: usize) -> Result<(), Rejection> {
 /// keys could neither export nor erase. A missing key is created only if every event reports that it has no data.
 pub async fn encrypt_person(
     router: Arc<dyn Router>,
-    (event_id, partner): (u64, PartnerId),
+    event_id: u64,
+    partner: PartnerId,
     person: &Person,
 ) -> Result<Arc<Envelope>, Rejection> {
     verified_master_keys(router).await?.encrypt_person(event_id, partner, person).map(Arc::new)
 }
 
 /// Returns the master key under the conditions of [`encrypt_person`].
-pub async fn verified_master_keys(router: Arc<dyn Router>) -> Result<Arc<MasterKeys>, Rejection> {
-    let file = router.master_file();
-    let mut may_create = false;
-    'compare: while !file.is_verified.load(Ordering::Relaxed) {
-        // Until the node is ready, its list of events may be stale.
-        may_create = router.is_ready();
-        let deadline = Instant::now() + KEY_CHECK_TIMEOUT;
-        let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
-        // The probe matches nothing, but an event that uses another key rejects it.
-        let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
-        let queries =
-            stream::iter(search.events.of(None)).map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
-        let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
-        while let Some(answer) = answers.next().await {
-            match answer {
-                Ok(found) => found_data |= found.events.values().any(|has_data| *has_data),
-                // A concurrent call has just created the key and used it.
-                Err(SearchFailure::Rejected(_)) if master.is_none() && file.read().is_ok() => {
-                    continue 'compare;
+pub fn verified_master_keys(router: Arc<dyn Router>) -> BoxFuture<'static, Result<Arc<MasterKeys>, Rejection>> {
+    Box::pin(async move {
+        let file = router.master_file();
+        let mut may_create = false;
+        'compare: while !file.is_verified.load(Ordering::Relaxed) {
+            // Until the node is ready, its list of events may be stale.
+            may_create = router.is_ready();
+            let deadline = Instant::now() + KEY_CHECK_TIMEOUT;
+            let search = Search::new(Arc::clone(&router), |_| true, None, deadline);
+            // The probe matches nothing, but an event that uses another key rejects it.
+            let (master, probe) = (file.read().ok(), Criterion::Entry(0, u32::MAX));
+            let queries = stream::iter(search.events.of(None))
+                .map(|event_id| search.in_event(event_id, master.as_deref(), &probe));
+            let (mut answers, mut found_data) = (queries.buffer_unordered(CONCURRENT_EVENTS), false);
+            while let Some(answer) = answers.next().await {
+                match answer {
+                    Ok(found) => found_data |= found.events.values().any(|has_data| *has_data),
+                    // A concurrent call has just created the key and used it.
+                    Err(SearchFailure::Rejected(_)) if master.is_none() && file.read().is_ok() => {
+                        continue 'compare;
+                    }
+                    Err(SearchFailure::Rejected(rejection)) => return Err(rejection),
+                    // An unreachable event may have data, so create no key. Using an existing key is safe, because each
+                    // sale itself refuses a second one.
+                    Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_create = false,
                 }
-                Err(SearchFailure::Rejected(rejection)) => return Err(rejection),
-                // An unreachable event may have data, so create no key. Using an existing key is safe, because each
-                // sale itself refuses a second one.
-                Err(SearchFailure::Unread(_) | SearchFailure::NotReady) => may_create = false,
             }
+            // The key is proven only once an event that has data has accepted it.
+            file.is_verified.store(found_data && master.is_some(), Ordering::Relaxed);
+            break;
         }
-        // The key is proven only once an event that has data has accepted it.
-        file.is_verified.store(found_data && master.is_some(), Ordering::Relaxed);
-        break;
-    }
-    if may_create { file.open_or_create() } else { file.open() }
+        if may_create { file.open_or_create() } else { file.open() }
+    })
 }
 
 impl Entry {
@@ -444,7 +462,7 @@ impl Findings {
 
     /// Files the entries' invoices, which an erasure must not outrun. Returns the last day on which any is kept.
     pub async fn keep_invoices(&self, router: &dyn Router) -> Result<Option<String>, SearchFailure> {
-        let Some(customers) = crate::customers::Customers::of(router) else {
+        let Some(customers) = Customers::of(router) else {
             return Ok(None);
         };
         let mut billed = BTreeMap::<u64, Vec<OrderId>>::new();
@@ -456,8 +474,7 @@ impl Findings {
         }
         let mut until = None;
         for (event_id, orders) in billed {
-            let found = customers.invoices_of(SaleId(event_id), orders, false).await;
-            for (_, records) in found.map_err(|it| SearchFailure::Unread(it.0))? {
+            for (_, records) in customers.invoices_of(SaleId(event_id), orders, false).await? {
                 let last = records.last().filter(|it| !it.0.document.heading.is_test);
                 until = until.max(last.map(|it| crate::invoices::kept_until(&it.0.document)));
             }

@@ -83,7 +83,8 @@ impl Recommendations {
     /// It learns only from the given events of one organiser.
     pub async fn of(
         &self,
-        (organiser, events): (&str, Option<BTreeSet<SaleId>>),
+        organiser: &str,
+        events: Option<BTreeSet<SaleId>>,
         event: SaleId,
         limit: usize,
         index: &Index,

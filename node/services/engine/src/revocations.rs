@@ -4,13 +4,14 @@
 //! therefore makes only a few changes a second, however many buyers wait.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{RevokeTokens, TokenRevocation};
 use onsale_map::{Map, TokenId, TokenScope};
+use onsale_units::lock;
 use tokio::time::{Instant, sleep_until};
 
 const WRITE_EVERY: Duration = Duration::from_millis(250);
@@ -73,7 +74,7 @@ impl Revocations {
     }
 
     fn waiting(&self) -> MutexGuard<'_, Waiting> {
-        self.waiting.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.waiting)
     }
 }
 

@@ -10,6 +10,7 @@ use bytes::Bytes;
 use futures::future::BoxFuture;
 use onsale_actors::SaleHandle;
 use onsale_actors::codec::answer::FailureReason;
+use onsale_actors::sale::ReadFailure;
 use onsale_core::ids::SaleId;
 use onsale_log::v1::PutListing;
 use onsale_map::level::Level;
@@ -92,5 +93,13 @@ pub trait Router: Send + Sync + 'static {
     /// Returns the cluster, once it has started.
     fn cluster(&self) -> Option<&onsale_cluster::Cluster> {
         None
+    }
+}
+
+/// Converts the failure of a local read to the reason that a caller on any node gets.
+pub(crate) fn read_failed(failure: ReadFailure) -> FailureReason {
+    match failure {
+        ReadFailure::Frozen => FailureReason::SaleFrozen,
+        ReadFailure::Stopped | ReadFailure::Unproved(_) => FailureReason::NoLeader,
     }
 }

@@ -2,7 +2,7 @@
 //! GUIDs.
 
 use std::collections::VecDeque;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use onsale_core::ids::SeatRef;
@@ -11,6 +11,7 @@ use onsale_plan::LayoutError;
 use onsale_plan::names::{Named, SeatRange, seat_names};
 use onsale_plan::slots::TimedProduct;
 use onsale_proto::channel::v1::{NamedSeats, SeatMap};
+use onsale_units::lock;
 use xxhash_rust::xxh3::xxh3_128;
 
 /// The most seats in the cache. Each takes a few hundred bytes.
@@ -42,19 +43,18 @@ impl SeatNames {
 
     /// Like `map`, with the shortcut of `of_shared`.
     pub fn shared_map(&self, layout: &Bytes) -> Result<Arc<SeatMap>, LayoutError> {
-        let lock = || self.latest.lock().unwrap_or_else(PoisonError::into_inner);
-        let latest = lock().clone();
+        let latest = lock(&self.latest).clone();
         if let Some((_, map)) = latest.filter(|it| std::ptr::eq(&it.0[..], &layout[..])) {
             return Ok(map);
         }
         let map = self.map(layout)?;
-        *lock() = Some((layout.clone(), Arc::clone(&map)));
+        *lock(&self.latest) = Some((layout.clone(), Arc::clone(&map)));
         Ok(map)
     }
 
     /// Returns the timed products of a result of `map`, usually without visiting its sections.
     pub fn timed_products(&self, map: &Arc<SeatMap>) -> Arc<[TimedProduct]> {
-        let recent = self.recent.lock().unwrap_or_else(PoisonError::into_inner);
+        let recent = lock(&self.recent);
         match recent.iter().rfind(|it| Arc::ptr_eq(&it.1, map)) {
             Some((.., timed)) => Arc::clone(timed),
             None => onsale_plan::slots::products(map).into(),
@@ -63,9 +63,8 @@ impl SeatNames {
 
     pub fn map(&self, layout: &[u8]) -> Result<Arc<SeatMap>, LayoutError> {
         let hash = xxh3_128(layout);
-        let lock = || self.recent.lock().unwrap_or_else(PoisonError::into_inner);
         {
-            let mut recent = lock();
+            let mut recent = lock(&self.recent);
             let at = recent.iter().position(|(key, ..)| *key == hash);
             if let Some(entry) = at.and_then(|at| recent.remove(at)) {
                 let map = Arc::clone(&entry.1);
@@ -81,7 +80,7 @@ impl SeatNames {
         }
         let timed = onsale_plan::slots::products(&map).into();
         let map = Arc::new(map);
-        let mut recent = lock();
+        let mut recent = lock(&self.recent);
         recent.push_back((hash, Arc::clone(&map), timed));
         // Evict the least recently used layouts, but never the one just added.
         while recent.len() > 1 && recent.iter().map(|it| seat_count(&it.1)).sum::<usize>() > SEATS_MAX {

@@ -2,13 +2,14 @@
 //!
 //! Instances announce themselves periodically, so the list is kept only in memory, and stopped ones expire.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_cluster::Cluster;
 use onsale_core::ids::PartnerId;
 use onsale_log::peer::v1::RelayShopRequest as Shop;
 use onsale_log::peer::v1::vault_service_client::VaultServiceClient;
+use onsale_units::lock;
 use tokio::time::{Instant, timeout};
 
 pub const ANNOUNCE_EVERY: Duration = Duration::from_secs(5);
@@ -24,7 +25,7 @@ pub struct Shops(Mutex<Vec<(Shop, Instant)>>);
 
 impl Shops {
     pub fn insert(&self, shop: Shop) {
-        let mut all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut all = lock(&self.0);
         let has_same_owner = |it: &Shop| it.partner_id == shop.partner_id && it.organiser == shop.organiser;
         // Drop expired announcements, and the one that this replaces.
         all.retain(|(it, at)| at.elapsed() < REMEMBERED_FOR && !(has_same_owner(it) && it.url == shop.url));
@@ -35,20 +36,20 @@ impl Shops {
 
     /// Returns whether a shop with a public URL has lately offered an organiser's events.
     pub(crate) fn has_public(&self, organiser: &str) -> bool {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         all.iter()
             .filter(|(it, _)| it.organiser.as_ref().is_none_or(|only| only == organiser))
             .any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
     }
 
     pub(crate) fn has_any_public(&self) -> bool {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         all.iter().any(|(it, at)| at.elapsed() < REMEMBERED_FOR && is_public(&it.url))
     }
 
     /// Returns the shops that can show a partner's orders at an organiser, latest first, each with whether it is running.
     pub fn of(&self, partner: PartnerId, organiser: &str) -> Vec<(Shop, bool)> {
-        let all = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let all = lock(&self.0);
         all.iter()
             .rev()
             .filter(|(it, at)| it.partner_id == partner.0 && at.elapsed() < REMEMBERED_FOR)

@@ -8,13 +8,15 @@ mod index;
 
 use std::collections::BTreeSet;
 use std::ops::{Deref, Range};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use onsale_actors::{SaleHandle, Sales};
+use onsale_api::sets::set_of;
 use onsale_cluster::Cluster;
 use onsale_core::ids::SaleId;
 use onsale_map::{GroupId, Map, SaleEntry};
 use onsale_proto::channel::v1::EventPhase;
+use onsale_units::lock;
 
 pub use self::index::EventIndex;
 use self::index::Finished;
@@ -65,15 +67,15 @@ impl View<'_> {
 
 impl Timeline {
     pub(crate) fn view(&self, cluster: &Cluster, sales: &Sales) -> View<'_> {
-        let mut state = self.0.lock().unwrap_or_else(PoisonError::into_inner);
-        let mut changed = BTreeSet::from_iter(std::mem::take(&mut state.provisional));
+        let mut state = lock(&self.0);
+        let mut changed = set_of(std::mem::take(&mut state.provisional));
         // These are about to be loaded. One that is loaded before this check is among the archive's changes below.
         let is_waking = |it: &SaleHandle| it.unapplied_entries() > 0 && it.is_archived();
         changed.extend(sales.active().into_iter().filter(is_waking).map(|it| it.id().0));
         let archived = sales.archive_changes(&mut state.archive_position);
         let (map, listed) = cluster.map_with_changes(&mut state.map_position);
         let groups = map.groups.keys().copied();
-        let groups = BTreeSet::from_iter(groups.filter(|it| cluster.has_caught_up(*it)));
+        let groups = set_of(groups.filter(|it| cluster.has_caught_up(*it)));
         match archived.zip(listed) {
             Some((archived, listed)) if groups == state.groups => changed.extend(archived.into_iter().chain(listed)),
             _ => {

@@ -10,7 +10,7 @@ pub mod forecast;
 mod metrics;
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_actors::Sales;
@@ -19,6 +19,7 @@ use onsale_core::ids::{PartnerId, SaleId, VisitorId};
 use onsale_core::rejection::Phase;
 use onsale_core::waiting_room::{QueueState, Status};
 use onsale_proto::channel::v1::{Place, VisitorPhase};
+use onsale_units::lock;
 use prometheus::Registry;
 use tokio::time::{Instant, sleep, timeout};
 
@@ -221,7 +222,7 @@ impl WaitTimes {
     }
 
     fn lock(&self) -> MutexGuard<'_, Tracked> {
-        self.tracked.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.tracked)
     }
 }
 

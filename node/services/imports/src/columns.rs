@@ -11,6 +11,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::civil::Date;
 use onsale_api::imports::{ImportReport, RowError};
 use onsale_api::problem::Problem;
+use onsale_api::sets::set_of;
 use onsale_prices::Currency;
 use onsale_sheets::mapping::{self, Column, IGNORE, Mapping, Mappings, Proposal};
 use onsale_sheets::{Options, Row, Table};
@@ -332,7 +333,7 @@ impl Columns {
     fn read_statuses(&mut self) {
         let field = self.status_field();
         for (column, _) in self.fields.iter().filter(|(_, it)| **it == field) {
-            let values = BTreeSet::from_iter(self.table.rows().map(|row| text_in(&row, *column)));
+            let values = set_of(self.table.rows().map(|row| text_in(&row, *column)));
             let is_confirming = unknown::is_confirming(&self.name(*column));
             let is_denying = unknown::is_denying(&self.name(*column));
             let meaning = |text: &str| match self.mapping.meaning(*column, text) {

@@ -6,6 +6,7 @@ use std::collections::{BTreeSet, HashMap};
 
 use onsale_api::imports::ImportReport;
 use onsale_api::privacy::Person;
+use onsale_api::sets::set_of;
 use onsale_core::ids::OrderId;
 use onsale_core::order::OrderState;
 use onsale_domain::administration::import::Item;
@@ -78,7 +79,7 @@ pub(crate) fn check_seats(
         return;
     }
     let (is_repeat, people) = unlisted_people(event, reference, listed, changes);
-    let names = BTreeSet::from_iter(people.iter().map(|it| fold(&it.name)).filter(|name| !name.is_empty()));
+    let names = set_of(people.iter().map(|it| fold(&it.name)).filter(|name| !name.is_empty()));
     let moved = by_seat.iter().filter(|it| it.person.as_ref().is_some_and(|it| names.contains(&fold(&it.name))));
     let rows = Vec::from_iter(moved.map(|it| it.row));
     if is_repeat {
@@ -117,7 +118,7 @@ fn unlisted_people(
 fn resembles(a: &str, b: &str) -> bool {
     let [a, b] = [a, b].map(|text| {
         let letters = || text.chars().take_while(|it| *it != '@');
-        BTreeSet::from_iter(std::iter::once(' ').chain(letters()).zip(letters()))
+        set_of(std::iter::once(' ').chain(letters()).zip(letters()))
     });
     let shared = a.intersection(&b).count();
     shared > 0 && shared * 5 >= 2 * a.len().min(b.len())

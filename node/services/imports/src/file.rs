@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::civil::{Date, DateTime};
 use onsale_api::imports::{DateOrder, ImportKind, ImportPerformance, ImportQuery, ImportReport, RowError};
 use onsale_api::problem::Problem;
+use onsale_api::sets::set_of;
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::SaleId;
 use onsale_domain::protocol::EVENTS_MAX;
@@ -104,7 +105,7 @@ impl File {
     /// Returns the events that have rows, sorted by start.
     pub fn events(&self) -> Vec<Performance> {
         // `None` stands for rows without a date, which apply to all selected events.
-        let dated = BTreeSet::from_iter(self.accepted.values().copied());
+        let dated = set_of(self.accepted.values().copied());
         let is_used = |it: &&Performance| {
             dated.contains(&Some(it.event_id)) || dated.contains(&None) && self.selected.contains(&it.event_id)
         };
@@ -135,7 +136,7 @@ impl File {
         let is_season = self.query.kind == ImportKind::SeasonTickets;
         let all = self.performances.iter();
         if let Some(listed) = &self.query.events {
-            let listed = BTreeSet::from_iter(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
+            let listed = set_of(listed.split(',').map(str::trim).filter(|id| !id.is_empty()));
             self.selected = all.map(|it| it.event_id).filter(|id| listed.contains(id.to_string().as_str())).collect();
             if self.selected.len() < listed.len() {
                 return Err(Problem::bad_request(

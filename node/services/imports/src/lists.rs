@@ -7,6 +7,7 @@ use jiff::civil::Date;
 use onsale_api::imports::{ImportCodeTarget, ImportKind, ImportReport, RowError, SeatListQuery};
 use onsale_api::problem::Problem;
 use onsale_api::promo_codes::{CodeFile, code_in};
+use onsale_api::sets::set_of;
 use onsale_core::ids::SeatRef;
 use onsale_core::price::{List, TICKETS_MAX};
 use onsale_core::promo_codes::{Codes, Target, TargetKind};
@@ -110,7 +111,7 @@ fn unusable_codes(columns: &Columns, target: Option<&Target>, report: &mut Impor
         "" => Target::new(TargetKind::TicketType, row.text("for_ticket_type")),
         rule => Target::new(TargetKind::Rule, rule),
     };
-    let targets = BTreeSet::from_iter(columns.table.rows().map(|row| target_of(&row)));
+    let targets = set_of(columns.table.rows().map(|row| target_of(&row)));
     let mut skipped = Vec::new();
     for row in columns.table.rows() {
         let is_other = targets.len() > 1 && target != Some(&target_of(&row));
@@ -121,7 +122,7 @@ fn unusable_codes(columns: &Columns, target: Option<&Target>, report: &mut Impor
         }
     }
     report.skip_rows("import.unusable_codes", &skipped);
-    BTreeSet::from_iter(skipped)
+    set_of(skipped)
 }
 
 /// Removes the unusable codes from those that `promo_codes::read_file` has found in one column of the same file.
@@ -129,7 +130,8 @@ pub fn screen_codes(
     bytes: &[u8],
     sheet: Option<String>,
     target: &Target,
-    (mappings, today): (&Mappings, Date),
+    mappings: &Mappings,
+    today: Date,
     mut found: CodeFile,
 ) -> Result<CodeFile, Problem> {
     let source = Source {
@@ -155,7 +157,7 @@ pub fn screen_codes(
     if !unusable.is_empty() {
         let usable = columns.table.rows().filter(|row| !unusable.contains(&row.number));
         let cells = usable.flat_map(|row| row.cells);
-        let keys = BTreeSet::from_iter(cells.filter_map(|cell| Some(code_in(cell)?.ok()?.0)));
+        let keys = set_of(cells.filter_map(|cell| Some(code_in(cell)?.ok()?.0)));
         found.codes.retain(|key, _| keys.contains(key));
         found.notes.extend(report.notes);
     }
@@ -278,7 +280,7 @@ fn reason_index(row: &Row<'_>, reasons: &mut Vec<String>) -> Result<usize, RowEr
 
 /// Reports an error for each of `other`'s voucher keys that the file has, because it could then be spent in both events.
 pub fn refuse_voucher_keys(mut file: File, other: &Performance, keys: Vec<u128>) -> File {
-    let issued = BTreeSet::from_iter(keys);
+    let issued = set_of(keys);
     let mut report = std::mem::take(&mut file.report);
     for (row, _) in file.rows() {
         if let Ok(code) = cells::code(&row, "code")

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use onsale_api::imports::{ImportKind, ImportReport, MemberImportQuery, RowError};
 use onsale_api::members::day_of;
 use onsale_api::problem::Problem;
+use onsale_api::sets::set_of;
 use onsale_api::time_zone::Zone;
 use onsale_core::ids::{OrderId, SeatRef};
 use onsale_core::payment_reference::PaymentReference;
@@ -104,7 +105,7 @@ pub fn read(
     query.date_order = query.date_order.or(orders.first().copied().filter(|_| orders.len() == 1));
     // One file may list the members of several plans.
     let level = |row: &Row<'_>| fold(cells::value(row, "membership"));
-    let levels = BTreeSet::from_iter(table.rows().map(|row| level(&row)));
+    let levels = set_of(table.rows().map(|row| level(&row)));
     let own = [fold(&event.performance.name), fold(plan.class.as_str())];
     let is_selective = own.iter().any(|it| levels.contains(it));
 

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use onsale_api::imports::{ImportKind, ImportReport, RowError};
 use onsale_api::privacy::Person;
+use onsale_api::sets::set_of;
 use onsale_core::ids::{OrderId, SaleId, SeatRef};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::price::TICKETS_MAX;
@@ -411,7 +412,7 @@ impl<'a> Reader<'a> {
     fn row_with_other_seat(&self, id: OrderId, event_id: u64, tickets: &[Ticket]) -> Option<u32> {
         let (event, index) = &self.events[&event_id];
         let own = event.sale.tickets(id).unwrap_or_default().into_iter().map(|it| it.place);
-        let own = BTreeSet::from_iter(own.filter(|it| !index.is_standing(it.section)).map(Place::Named));
+        let own = set_of(own.filter(|it| !index.is_standing(it.section)).map(Place::Named));
         let is_dropped = own.iter().any(|seat| tickets.iter().all(|it| it.place != *seat));
         let is_new =
             |place| matches!(place, Place::Named(seat) if !index.is_standing(seat.section) && !own.contains(&place));

@@ -12,7 +12,7 @@ use std::sync::{Arc, Mutex};
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record;
 use onsale_actors::codec::snapshot::chapters;
-use onsale_actors::import_worker::take_step;
+use onsale_actors::relay::legacy::take_import_step;
 use onsale_actors::relay::{SaleClient, deliver};
 use onsale_api::imports::SeatListQuery;
 use onsale_api::time_zone::Zone;
@@ -195,7 +195,7 @@ impl Theatre {
         for event in [2, 1, 0].repeat(5) {
             let (sale, id) = (self.sale(event), SaleId(event as u64 + 1));
             let now_ms = self.with(|state| state.now_ms);
-            for batch in sale.deliveries(id) {
+            for batch in sale.protocol().deliveries(id) {
                 assert!(deliver(self, &batch).await);
             }
             if let Some(command) = sale.import_command_due(now_ms) {
@@ -203,7 +203,7 @@ impl Theatre {
             } else if let Some(import) = &sale.after_sale_header().imports.current
                 && import.home != NO_HOME
             {
-                take_step(self, import, import.step_due(now_ms).unwrap()).await;
+                take_import_step(self, import, import.step_due(now_ms).unwrap()).await;
             }
         }
     }

@@ -37,8 +37,7 @@ impl Archive {
     pub fn open(store: &dyn IndexStore) -> Result<Archive, StoreError> {
         let mut archive = Archive::default();
         let mut is_valid = true;
-        let end = keys::prefix_end(keys::METAS);
-        store.scan(keys::METAS, end.as_deref(), &mut |key, value| {
+        store.scan_prefix(keys::METAS, &mut |key, value| {
             match (keys::number(key), Meta::decode(value)) {
                 (Some(number), Some(meta)) => {
                     archive.next_number = archive.next_number.max(number + 1);
@@ -48,8 +47,7 @@ impl Archive {
             }
             is_valid
         })?;
-        let end = keys::prefix_end(keys::SHORT_CHUNKS);
-        store.scan(keys::SHORT_CHUNKS, end.as_deref(), &mut |key, value| {
+        store.scan_prefix(keys::SHORT_CHUNKS, &mut |key, value| {
             match (keys::number(key), chunk::decode(value)) {
                 (Some(number), Some(rows)) => {
                     archive.next_number = archive.next_number.max(number + 1);

@@ -93,8 +93,7 @@ impl<'l> Drain<'l> {
     }
 
     fn fold_all(&mut self, sale: SaleId, changes: &[Change]) -> Outcome {
-        let before = self.watermarks.get(&sale.0).copied();
-        let Some(mut watermark) = before.or_else(|| self.index.watermark(sale)) else {
+        let Some(mut watermark) = self.watermarks.get(&sale.0).copied().or_else(|| self.index.watermark(sale)) else {
             return Outcome::Mismatch;
         };
         for change in changes {
@@ -254,8 +253,7 @@ impl<'l> Drain<'l> {
         // A reset deletes the sale's orders, so their stored cancellations go too.
         for sale in self.reopened.difference(&self.invalid) {
             let prefix = keys::cancellations(*sale);
-            let end = keys::prefix_end(&prefix);
-            self.index.store.scan(&prefix, end.as_deref(), &mut |key, _| {
+            self.index.store.scan_prefix(&prefix, &mut |key, _| {
                 batch.remove(key.to_vec());
                 true
             })?;

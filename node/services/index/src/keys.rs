@@ -26,16 +26,16 @@ pub(super) const METAS: &[u8] = b"d";
 pub(super) const SHORT_CHUNKS: &[u8] = b"m";
 
 pub(super) fn watermark(sale: u64) -> Vec<u8> {
-    prefixed(b'w', &sale.to_be_bytes())
+    prefixed(b'w', sale)
 }
 
 pub(super) fn live(number: u64) -> Vec<u8> {
-    prefixed(b'l', &number.to_be_bytes())
+    prefixed(b'l', number)
 }
 
 /// Returns the prefix of all cancellations of a sale.
 pub(super) fn cancellations(sale: u64) -> Vec<u8> {
-    prefixed(b's', &sale.to_be_bytes())
+    prefixed(b's', sale)
 }
 
 /// This key shares the prefix of the sale's cancellations, so that it is removed with them.
@@ -50,7 +50,7 @@ pub(super) fn cancellation(sale: u64, order: u128) -> Vec<u8> {
 }
 
 pub(super) fn chunk(number: u64) -> Vec<u8> {
-    prefixed(b'c', &number.to_be_bytes())
+    prefixed(b'c', number)
 }
 
 pub(super) fn piece(number: u64, piece: usize) -> Vec<u8> {
@@ -58,11 +58,11 @@ pub(super) fn piece(number: u64, piece: usize) -> Vec<u8> {
 }
 
 pub(super) fn meta(number: u64) -> Vec<u8> {
-    prefixed(b'd', &number.to_be_bytes())
+    prefixed(b'd', number)
 }
 
 pub(super) fn short_chunk(number: u64) -> Vec<u8> {
-    prefixed(b'm', &number.to_be_bytes())
+    prefixed(b'm', number)
 }
 
 /// Returns the sale ID, page number or chunk number at the end of a key.
@@ -82,9 +82,6 @@ pub(super) fn prefix_end(prefix: &[u8]) -> Option<Vec<u8>> {
     None
 }
 
-fn prefixed(letter: u8, number: &[u8]) -> Vec<u8> {
-    let mut key = Vec::with_capacity(1 + number.len() + 16);
-    key.push(letter);
-    key.extend_from_slice(number);
-    key
+fn prefixed(letter: u8, number: u64) -> Vec<u8> {
+    [&[letter][..], &number.to_be_bytes()].concat()
 }

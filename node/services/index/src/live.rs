@@ -62,8 +62,7 @@ impl Live {
     pub fn open(store: &dyn IndexStore) -> Result<Live, StoreError> {
         let mut live = Live::default();
         let mut is_valid = true;
-        let end = keys::prefix_end(keys::LIVE);
-        store.scan(keys::LIVE, end.as_deref(), &mut |key, value| {
+        store.scan_prefix(keys::LIVE, &mut |key, value| {
             match (keys::number(key), decode(value)) {
                 (Some(number), Some(entries)) => live.replay(number, &entries),
                 _ => is_valid = false,
@@ -96,8 +95,7 @@ impl Live {
             Some(SaleId(sale)) => ((sale, 0), Bound::Included((sale, u128::MAX))),
             None => ((0, 0), Bound::Unbounded),
         };
-        let range = self.holds.range((Bound::Included(from), to));
-        range.map(|(key, held)| held.row(*key))
+        self.holds.range((Bound::Included(from), to)).map(|(key, held)| held.row(*key))
     }
 
     /// Logs removals and then insertions. A hold may appear in both.
@@ -119,8 +117,7 @@ impl Live {
 
     /// Removes up to `max` holds of a sale, and returns how many it removed.
     pub fn clear(&mut self, sale: SaleId, max: usize, batch: &mut Batch) -> usize {
-        let held = self.rows(Some(sale)).take(max);
-        let removed: Vec<Entry> = held.map(|row| Entry::Remove(key(&row))).collect();
+        let removed: Vec<Entry> = self.rows(Some(sale)).take(max).map(|row| Entry::Remove(key(&row))).collect();
         let cleared = removed.len();
         self.append(removed, batch);
         cleared
@@ -142,13 +139,9 @@ impl Live {
         self.entries -= page.entries;
         let page_key = keys::live(page.number);
         // A page that this batch wrote is not in the store yet.
-        let in_batch = batch
-            .writes
-            .iter()
-            .find(|(key, value)| *key == page_key && value.is_some())
-            .and_then(|(_, value)| value.clone());
+        let in_batch = batch.writes.iter().find(|(key, value)| *key == page_key && value.is_some());
         let bytes = match in_batch {
-            Some(bytes) => Some(bytes),
+            Some((_, bytes)) => bytes.clone(),
             None => store.get(&page_key)?,
         };
         let entries = bytes.and_then(|bytes| decode(&bytes)).ok_or_else(damaged)?;

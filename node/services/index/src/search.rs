@@ -47,8 +47,7 @@ pub(super) fn run_query(index: &IndexState, query: &Query) -> Result<Page, Searc
 /// Returns the start of the newest chunks that together hold `Query::newest` rows, or `None` if there are fewer rows.
 fn start_of_newest(index: &IndexState, query: &Query) -> Option<SortKey> {
     let chunks = query.newest?.div_ceil(CHUNK_ROWS);
-    let metas = index.archive.metas.values();
-    let matching = metas.filter(|meta| meta.may_match(query, SortKey::default()));
+    let matching = index.archive.metas.values().filter(|meta| meta.may_match(query, SortKey::default()));
     let mut starts: Vec<SortKey> = matching.map(|meta| meta.first).collect();
     starts.sort_unstable();
     starts.into_iter().nth_back(chunks)

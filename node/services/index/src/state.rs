@@ -133,8 +133,7 @@ impl IndexState {
 
     /// Applies later cancellations and partial refunds to a stored row.
     pub(crate) fn amend(&self, row: &mut Row) -> Result<(), StoreError> {
-        let watermark = self.watermark(row.sale);
-        let cancellations = watermark.map_or(0, |it| it.cancellations);
+        let cancellations = self.watermark(row.sale).map_or(0, |it| it.cancellations);
         // Skip both store lookups unless this is an order, and some stored order of its sale has changed.
         let Some(order) = row.order.filter(|_| cancellations > 0) else {
             return Ok(());
@@ -183,8 +182,7 @@ impl IndexState {
         let mut cleared = self.live.clear(sale, max, &mut batch);
         if cleared < max {
             let prefix = keys::cancellations(sale.0);
-            let end = keys::prefix_end(&prefix);
-            self.store.scan(&prefix, end.as_deref(), &mut |key, _| {
+            self.store.scan_prefix(&prefix, &mut |key, _| {
                 batch.remove(key.to_vec());
                 cleared += 1;
                 cleared < max
@@ -197,8 +195,7 @@ impl IndexState {
     /// Adds rows of a sale that is being rebuilt.
     pub fn add(&mut self, rows: Vec<StoredRow>) -> Result<(), StoreError> {
         let mut batch = Batch::default();
-        let held = rows.iter().map(|stored| stored.row);
-        let held: Vec<Row> = held.filter(|row| row.state == RowState::Held).collect();
+        let held: Vec<Row> = rows.iter().map(|stored| stored.row).filter(|row| row.state == RowState::Held).collect();
         self.live.write(&*self.store, Vec::new(), &held, &mut batch)?;
         self.archive.insert(rows, &mut batch);
         self.store.apply(batch)
@@ -254,8 +251,7 @@ fn is_current(watermarks: &HashMap<u64, Watermark>, stored: &StoredRow) -> bool 
 
 fn load_watermarks(store: &dyn IndexStore) -> Result<HashMap<u64, Watermark>, StoreError> {
     let (mut watermarks, mut is_valid) = (HashMap::new(), true);
-    let end = keys::prefix_end(keys::WATERMARKS);
-    store.scan(keys::WATERMARKS, end.as_deref(), &mut |key, value| {
+    store.scan_prefix(keys::WATERMARKS, &mut |key, value| {
         match (keys::number(key), Watermark::decode(value)) {
             (Some(sale), Some(watermark)) => is_valid = watermarks.insert(sale, watermark).is_none(),
             _ => is_valid = false,

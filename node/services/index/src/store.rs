@@ -41,6 +41,10 @@ pub trait IndexStore: Send {
     fn apply(&mut self, batch: Batch) -> Result<(), StoreError>;
     /// Visits the keys in `from..end` in order. `None` means no upper bound.
     fn scan(&self, from: &[u8], end: Option<&[u8]>, visit: Visitor<'_>) -> Result<(), StoreError>;
+
+    fn scan_prefix(&self, prefix: &[u8], visit: Visitor<'_>) -> Result<(), StoreError> {
+        self.scan(prefix, crate::keys::prefix_end(prefix).as_deref(), visit)
+    }
 }
 
 /// Opens a store, or replaces it with an empty one.

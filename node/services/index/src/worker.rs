@@ -180,8 +180,11 @@ impl Worker {
         if let Err(error) = self.work().await {
             self.recreate_store(Cause::Store, &error.0);
         }
-        let rebuilding = usize::from(self.rebuilding.is_some());
-        self.metrics.observe_missing(self.rebuild_at.len() + rebuilding);
+        self.metrics.observe_missing(self.sales_missing());
+    }
+
+    fn sales_missing(&self) -> usize {
+        self.rebuild_at.len() + usize::from(self.rebuilding.is_some())
     }
 
     async fn work(&mut self) -> Result<(), StoreError> {
@@ -417,8 +420,7 @@ impl Worker {
         };
         match search::run_query(index, query) {
             Ok(mut page) => {
-                let rebuilding = usize::from(self.rebuilding.is_some());
-                page.sales_missing = self.rebuild_at.len() + rebuilding;
+                page.sales_missing = self.sales_missing();
                 // Changes are being delayed, so mark the result as possibly incomplete.
                 if self.has_backlog || self.source.is_rushed() {
                     page.sales_missing = page.sales_missing.max(1);
@@ -455,9 +457,7 @@ impl Worker {
         self.backoffs.clear();
         match self.opener.renew().and_then(IndexState::open) {
             Ok(index) => self.index = index,
-            Err(fault) => {
-                tracing::error!(%fault, "the index is unavailable on this node")
-            }
+            Err(fault) => tracing::error!(%fault, "the index is unavailable on this node"),
         }
         if self.index.is_none() {
             self.recreate_tick = self.tick + RECREATE_TICKS;

@@ -1,8 +1,9 @@
 //! The accounting report: the daily revenue of several events, added up by event, day or month.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use onsale_api::accounting::{AccountingRows, DailyRevenue, Revenue};
+use onsale_api::sets::set_of;
 use onsale_api::table::Kind::{Count, Money, Text, Timestamp};
 use onsale_api::table::{Cell, Column, Provenance, Row, Table};
 
@@ -67,7 +68,7 @@ impl Accounting {
 
     pub fn into_table(self) -> Table {
         let sums = self.rows.values().map(|(_, sum)| sum);
-        let rates: BTreeSet<u32> = sums.flat_map(|sum| sum.tax.keys().copied()).collect();
+        let rates = set_of(sums.flat_map(|sum| sum.tax.keys().copied()));
         let mut columns = match self.by {
             AccountingRows::Event => vec![
                 Column::new("event", Text),

@@ -36,7 +36,8 @@ impl OrderSearch {
     /// `map` is only needed if the text may name seats or a section. Without `master`, personal data is not searched.
     pub fn new(
         filter: Filter,
-        (event_id, map): (u64, &SeatMap),
+        event_id: u64,
+        map: &SeatMap,
         master: Option<Arc<MasterKeys>>,
         sale: &Sale,
         now_ms: u64,

@@ -4,9 +4,10 @@
 
 use std::fmt::Write as _;
 use std::io::{self, Write};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use onsale_api::table::{Cell, Column, Kind, Provenance, Row, Totals, decimal};
+use onsale_units::lock;
 use zip::write::{SimpleFileOptions, StreamWriter};
 use zip::{CompressionMethod, ZipWriter};
 
@@ -67,7 +68,7 @@ impl Workbook {
                 self.begin_table()?;
             }
             self.totals.add(row);
-            write_row(&mut xml, row, false);
+            write_row(&mut xml, row, Weight::Normal);
         }
         self.zip.write_all(xml.as_bytes())?;
         Ok(self.output.take())
@@ -80,7 +81,7 @@ impl Workbook {
             *first = Cell::Text(format!("Total of {} rows", self.totals.rows));
         }
         let mut xml = String::from("<row/>");
-        write_row(&mut xml, &totals, true);
+        write_row(&mut xml, &totals, Weight::Bold);
         let by_currency = self.totals.by_currency();
         if by_currency.len() > 1 {
             // Start another sheet if the totals by currency do not fit on this one.
@@ -92,7 +93,7 @@ impl Workbook {
                 if let Some(first @ Cell::Empty) = totals.first_mut() {
                     *first = Cell::text("Total in currency");
                 }
-                write_row(&mut xml, &totals, true);
+                write_row(&mut xml, &totals, Weight::Bold);
             }
         }
         self.end_sheet(&xml)?;
@@ -110,7 +111,7 @@ impl Workbook {
         ];
         let mut xml = String::new();
         for (name, value) in lines.into_iter().filter(|(_, value)| !value.is_empty()) {
-            write_row(&mut xml, &vec![Cell::text(name), Cell::text(value)], false);
+            write_row(&mut xml, &vec![Cell::text(name), Cell::text(value)], Weight::Normal);
         }
         self.begin_sheet("", [14, 60].into_iter())?;
         self.end_sheet(&xml)?;
@@ -138,7 +139,7 @@ impl Workbook {
             .iter()
             .map(|column| Cell::Text(column.name[..1].to_uppercase() + &column.name[1..].replace('_', " ")));
         let mut xml = String::new();
-        write_row(&mut xml, &heading.collect(), true);
+        write_row(&mut xml, &heading.collect(), Weight::Bold);
         self.zip.write_all(xml.as_bytes())
     }
 
@@ -213,8 +214,14 @@ fn styles() -> String {
     )
 }
 
-fn write_row(xml: &mut String, row: &Row, is_bold: bool) {
-    let bold = if is_bold { FORMATS.len() } else { 0 };
+#[derive(Clone, Copy, PartialEq, Eq)]
+enum Weight {
+    Normal,
+    Bold,
+}
+
+fn write_row(xml: &mut String, row: &Row, weight: Weight) {
+    let bold = if weight == Weight::Bold { FORMATS.len() } else { 0 };
     xml.push_str("<row>");
     for cell in row {
         let mut number = |style: usize, value: &dyn std::fmt::Display| {
@@ -260,13 +267,13 @@ fn write_text(xml: &mut String, text: &str) {
 
 impl SharedBuffer {
     fn take(&self) -> Vec<u8> {
-        std::mem::take(&mut self.0.lock().unwrap_or_else(PoisonError::into_inner))
+        std::mem::take(&mut lock(&self.0))
     }
 }
 
 impl Write for SharedBuffer {
     fn write(&mut self, bytes: &[u8]) -> io::Result<usize> {
-        let mut buffer = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut buffer = lock(&self.0);
         buffer.write(bytes)
     }
 

@@ -55,7 +55,7 @@ pub fn start_payment(local: &LocalCluster, event: u64, key: &str, seat: u32) -> 
         let held = client.call(event, hold, place_hold, Duration::from_secs(60)).await;
         assert!(matches!(held, Ok(Answer::Done { .. })), "{held:?}");
         let payments = Payments::new(&net, &nodes, &key).unwrap();
-        let payment = payments.start(event, &start, (&hold, &order)).await;
+        let payment = payments.start(event, &start, &hold, &order).await;
         payment.unwrap().unwrap().url
     })
 }

@@ -4,17 +4,10 @@ use onsale_proto::channel::v1 as pb;
 use serde_json::{Value, json};
 
 use super::fixture::{CIRCUS, OPERA, TestNode, best_hold, id_text, now_ms, rfc3339};
+use super::routes::AGENT_ROUTES;
 use crate::admin::HALL;
 use crate::admin::client::ApiCall;
 use crate::admin::team::{PASSWORD, post_public, session};
-
-/// Every route that an agent may use. `E` stands for an event's path, and `O` for an order's.
-const AGENT_ROUTES: &str = "GET /v1/session, GET /v1/events, GET /v1/live, GET /v1/profile, \
-    GET /v1/uploads/{upload_id}, GET /v1/reports/orders, GET /v1/reports/tickets, GET /v1/statement, \
-    GET E, GET E/listing, GET E/layout, GET E/tariff, GET E/products, GET E/slots, GET E/questions, \
-    POST E/counter/holds, POST E/counter/orders, POST E/holds/{hold_id}/release, \
-    GET O, GET O/tickets, GET O/receipt, GET O/products, GET O/contact, PATCH O/contact, GET O/answers, \
-    GET O/season, PATCH O/answers, POST O/resend, POST O/tickets/{place}/reissue, PUT O/tickets/{place}/holder";
 
 #[test]
 fn agent_sells_its_allotment_of_a_series_and_reaches_nothing_else() {

@@ -18,6 +18,14 @@ use crate::admin::client::ApiCall;
 /// The route that replaces the keys that sign the cluster's tokens. It runs last, because it invalidates them.
 pub const ROTATE_KEYS: &str = "POST /v1/pass-keys";
 
+/// Every route that an agent may use. `E` stands for an event's path, and `O` for an order's.
+pub(super) const AGENT_ROUTES: &str = "GET /v1/session, GET /v1/events, GET /v1/live, GET /v1/profile, \
+    GET /v1/uploads/{upload_id}, GET /v1/reports/orders, GET /v1/reports/tickets, GET /v1/statement, \
+    GET E, GET E/listing, GET E/layout, GET E/tariff, GET E/products, GET E/slots, GET E/questions, \
+    POST E/counter/holds, POST E/counter/orders, POST E/holds/{hold_id}/release, \
+    GET O, GET O/tickets, GET O/receipt, GET O/products, GET O/contact, PATCH O/contact, GET O/answers, \
+    GET O/season, PATCH O/answers, POST O/resend, POST O/tickets/{place}/reissue, PUT O/tickets/{place}/holder";
+
 const SEAT: &str = r#"{"seats": [{"section": 0, "seat": 3}]}"#;
 const LEASE: &str = r#"{"partner_id": 1, "until": "2099-01-01", "seats": ["0:1-2"]}"#;
 const CART: &str = r#"{"lines": [{"quantity": 1}]}"#;
@@ -31,7 +39,7 @@ struct Route {
 
 /// Returns the method, path and policy of each operation that needs a key, in the order of their paths.
 pub fn policies() -> Vec<(&'static str, &'static str, Policy)> {
-    let guarded = onsale_api::operations::all().filter_map(|(_, it)| Some((it.method, it.path, it.policy?)));
+    let guarded = onsale_api::operations::all().filter_map(|it| Some((it.method, it.path, it.policy?)));
     let mut policies = Vec::from_iter(guarded);
     policies.sort_by_key(|(_, path, _)| *path);
     policies

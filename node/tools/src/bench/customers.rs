@@ -67,7 +67,7 @@ fn measure_organiser(customers: u32) -> anyhow::Result<(u64, f64)> {
             contacts: contacts.to_vec(),
             replaced: Vec::new(),
         });
-        let (commands, _) = updates(SaleId(first.into()), (Mirror::default(), &BTreeMap::new()), blocks.collect(), 0);
+        let (commands, _) = updates(SaleId(first.into()), Mirror::default(), &BTreeMap::new(), blocks.collect(), 0);
         for command in commands {
             let request = Request {
                 partner: PartnerId(0),

@@ -65,8 +65,7 @@ impl InFlight {
 
     /// Returns the number below which all operations have finished.
     fn done_below(&self, started: u64) -> u64 {
-        let oldest = self.numbers.iter().map(Cell::get).min();
-        oldest.unwrap_or(EMPTY_SLOT).min(started)
+        self.numbers.iter().map(Cell::get).min().unwrap_or(EMPTY_SLOT).min(started)
     }
 }
 
@@ -132,14 +131,7 @@ async fn measure(local: &LocalCluster, args: &Args, fixture: &Fixture) -> anyhow
                 }
                 run_steadily(local, args, &shared).await
             }
-            Workload::Uniform
-            | Workload::Hot
-            | Workload::Checkout
-            | Workload::Page
-            | Workload::Gate
-            | Workload::Shop
-            | Workload::Group4
-            | Workload::Queue => {
+            _ => {
                 let resetting = reset_when_low(fixture, &shared, &stocks);
                 tokio::select! {
                     stats = run_steadily(local, args, &shared) => stats,
@@ -171,8 +163,7 @@ async fn connect(
     let mut stocks: Vec<(Vec<usize>, Rc<Stock>)> = Vec::new();
     let mut slot = 0;
     for (index, connection) in fixture.connections.iter().enumerate() {
-        let indexes = connection.events.iter();
-        let events: Rc<[u64]> = indexes.map(|at| fixture.events[*at]).collect();
+        let events: Rc<[u64]> = connection.events.iter().map(|at| fixture.events[*at]).collect();
         let stock = match stocks.iter().find(|(key, _)| *key == connection.events) {
             Some((_, stock)) => Rc::clone(stock),
             None => {
@@ -223,14 +214,7 @@ fn new_stock(workload: Workload, connection: &Connection) -> Stock {
     match workload {
         Workload::Soldout => Stock::endless(),
         Workload::Many => Stock::in_rounds(per_event * connection.events.len() as u64),
-        Workload::Uniform
-        | Workload::Hot
-        | Workload::Checkout
-        | Workload::Page
-        | Workload::Gate
-        | Workload::Shop
-        | Workload::Group4
-        | Workload::Queue => Stock::new(per_event),
+        _ => Stock::new(per_event),
     }
 }
 

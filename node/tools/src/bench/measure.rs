@@ -5,7 +5,7 @@ use std::time::Duration;
 use tokio::time::Instant;
 
 use super::tally::Tally;
-use crate::local::{self, LocalCluster, Usage, api, metrics};
+use crate::local::{LocalCluster, Usage, api, metrics, process};
 
 /// Measurements, summed over all timed intervals.
 #[derive(Clone, Debug, Default)]
@@ -70,13 +70,13 @@ impl Stopwatch {
     pub async fn start(local: &LocalCluster, tally: &Tally) -> anyhow::Result<Stopwatch> {
         let counters = counters(local).await?;
         tally.set_measuring(true);
-        Ok(Stopwatch { counters, usage: local.usage(), own_cpu: local::own_cpu()?, start: Instant::now() })
+        Ok(Stopwatch { counters, usage: local.usage(), own_cpu: process::own_cpu()?, start: Instant::now() })
     }
 
     pub async fn stop(self, local: &LocalCluster, tally: &Tally, stats: &mut Stats) -> anyhow::Result<()> {
         tally.set_measuring(false);
         stats.elapsed += self.start.elapsed();
-        stats.client_cpu += local::own_cpu()?.saturating_sub(self.own_cpu);
+        stats.client_cpu += process::own_cpu()?.saturating_sub(self.own_cpu);
         let usage = local.usage();
         stats.server_cpu.resize(usage.len(), Duration::ZERO);
         for (index, (before, after)) in self.usage.iter().zip(&usage).enumerate() {

@@ -3,7 +3,7 @@
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
@@ -11,6 +11,7 @@ use bytes::Bytes;
 use hdrhistogram::Histogram;
 use onsale_cluster::components::{Net, WallClock};
 use onsale_proto::channel::v1::WatchOrdersRequest;
+use onsale_units::lock;
 use serde::Serialize;
 use tokio::sync::oneshot;
 use tokio::task::JoinSet;
@@ -23,7 +24,7 @@ use crate::load::keys::IdGenerator;
 use crate::load::{Answer, Call, Client, Line, PaymentStream, venue};
 use crate::local::api::{self, NewEvent};
 use crate::local::provider::{Provider, RunningProvider};
-use crate::local::{self, LocalCluster};
+use crate::local::{LocalCluster, process};
 
 const SECTIONS: u32 = 8;
 const SEATS: u32 = 20_000;
@@ -79,10 +80,6 @@ struct Shop {
     latency_us: Mutex<Histogram<u64>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     let mut settings = args.settings()?;
     settings.data.clone_from(&args.data);
@@ -102,7 +99,7 @@ pub async fn run(args: &Args) -> anyhow::Result<PageReport> {
     // Warm up, then measure. `usage` returns the CPU times of the nodes, the provider and this process, in that order.
     sleep(args.warmup()).await;
     lock(&shop.latency_us).reset();
-    let usage = || anyhow::Ok([nodes_cpu(&local), provider.cpu()?, local::own_cpu()?]);
+    let usage = || anyhow::Ok([nodes_cpu(&local), provider.cpu()?, process::own_cpu()?]);
     let (before, start, paid) = (usage()?, Instant::now(), shop.paid.load(Ordering::Relaxed));
     let nearly_sold_out = async {
         while shop.paid.load(Ordering::Relaxed) + u64::from(args.concurrency()) < TAKEN_MAX {
@@ -251,7 +248,7 @@ async fn buy_one(shop: &Shop, browser: &mut Connection, keys: &mut IdGenerator) 
     let (paid_tx, paid_rx) = oneshot::channel();
     let id = Bytes::copy_from_slice(&order);
     lock(&shop.waiting).insert(id, paid_tx);
-    let payment = shop.payments.begin(shop.event, &key, (&hold, &order));
+    let payment = shop.payments.begin(shop.event, &key, &hold, &order);
     let page = payment.await?.url;
     let (_, path) = page.split_at(page.find("/pay").context("the payment page URL has no path")?);
     let host = &shop.provider;

@@ -94,15 +94,9 @@ impl Workload {
     fn sections(self) -> (u32, u32) {
         match self {
             Workload::Uniform => (100, 1000),
-            Workload::Hot
-            | Workload::Checkout
-            | Workload::Page
-            | Workload::Gate
-            | Workload::Shop
-            | Workload::Soldout
-            | Workload::Queue => (1, 20_000),
             Workload::Group4 => (5, 20_000),
             Workload::Many => (1, 100),
+            _ => (1, 20_000),
         }
     }
 
@@ -125,19 +119,12 @@ impl Workload {
     /// Returns the seats for an event's `count`-th operation. `Uniform` takes them in the order of `shuffled`.
     pub fn ask(self, count: u64, shuffled: &[u32]) -> SeatRequest {
         match self {
-            Workload::Hot
-            | Workload::Checkout
-            | Workload::Page
-            | Workload::Gate
-            | Workload::Shop
-            | Workload::Soldout
-            | Workload::Many
-            | Workload::Queue => SeatRequest::Best,
             Workload::Group4 => SeatRequest::Four { section: (count % 5) as u16 },
             Workload::Uniform => {
                 let place = shuffled[(count % shuffled.len() as u64) as usize];
                 SeatRequest::Seat { section: (place / 1000) as u16, seat: place % 1000 }
             }
+            _ => SeatRequest::Best,
         }
     }
 

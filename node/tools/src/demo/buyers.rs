@@ -11,8 +11,8 @@ use onsale_proto::channel::v1::{Payment, PaymentState, RejectionReason as Reason
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::watch;
-use tokio::time::Instant;
 use tokio::time::error::Elapsed;
+use tokio::time::{Instant, sleep, timeout};
 
 use super::kinds::TicketKinds;
 use super::layout::{Layout, Leftover, View};
@@ -96,22 +96,21 @@ impl Buyer {
 
     async fn think(&mut self, min: f64, max: f64) {
         let seconds = self.rng.random_range(min..max) * self.think_time;
-        tokio::time::sleep(Duration::from_secs_f64(seconds)).await;
+        sleep(Duration::from_secs_f64(seconds)).await;
     }
 
     async fn wait_while_paused(&self) {
         while self.sale.seats_sold() >= self.sale.pause_at.load(Ordering::Relaxed)
             && !self.sale.over.load(Ordering::Relaxed)
         {
-            tokio::time::sleep(Duration::from_millis(50)).await;
+            sleep(Duration::from_millis(50)).await;
         }
     }
 
     async fn buy_for(&mut self, party: &Party) {
         self.sale.record.stats().parties += 1;
         let Some((hold, seats)) = self.find_seats(party).await else {
-            // `went_home` counts the parties that found no seats.
-            self.sale.record.stats().went_home += 1;
+            self.sale.record.stats().found_no_seats += 1;
             return;
         };
         // Count the parties that the node's best-available search seated apart.
@@ -126,8 +125,7 @@ impl Buyer {
             }
             End::Abandons => self.sale.record.stats().expired += 1,
             End::Releases => {
-                let answer = self.call(Call::ReleaseHold { hold }).await;
-                if let Ok(Answer::Done { .. }) = answer {
+                if let Some(Answer::Done { .. }) = self.call(Call::ReleaseHold { hold }).await {
                     let mut stats = self.sale.record.stats();
                     stats.released += 1;
                     stats.acknowledged(Instant::now());
@@ -199,8 +197,7 @@ impl Buyer {
             Preference::Standing(section) => Line::General { section, quantity: size },
             Preference::Chosen => {
                 let view = Arc::clone(&self.sale.view.borrow());
-                let seats = self.sale.layout.pick(&view, size.into(), &mut self.rng);
-                seats.map_or_else(|| best(None, false), Line::Seats)
+                self.sale.layout.pick(&view, size.into(), &mut self.rng).map_or_else(|| best(None, false), Line::Seats)
             }
         })
     }
@@ -208,10 +205,9 @@ impl Buyer {
     /// Tries to buy a leftover place without pausing. Returns whether the pass is still usable.
     async fn buy_leftover(&mut self) -> bool {
         let view = Arc::clone(&self.sale.view.borrow());
-        let leftover = self.sale.layout.leftover(&view, &mut self.rng);
-        let Some(leftover) = leftover else {
+        let Some(leftover) = self.sale.layout.leftover(&view, &mut self.rng) else {
             // All remaining places are held. Wait for the holds to be paid or to expire.
-            tokio::time::sleep(Duration::from_millis(100)).await;
+            sleep(Duration::from_millis(100)).await;
             return true;
         };
         let line = match leftover {
@@ -234,8 +230,7 @@ impl Buyer {
         match self.hold(vec![line], None).await {
             Some(Ok((hold, seats))) => {
                 if self.pay(hold, seats, false).await {
-                    // `latecomers` counts the orders for leftover places.
-                    self.sale.record.stats().latecomers += 1;
+                    self.sale.record.stats().leftover_orders += 1;
                 }
                 true
             }
@@ -254,26 +249,22 @@ impl Buyer {
         let start = Instant::now();
         let answer = match trip {
             Some(trip) => {
-                let call = self.partner.trips.hold(self.sale.event, (&hold, &buyer, &self.pass), (&lines, trip));
-                Ok(self.ok_or_record(tokio::time::timeout(CALL_LIMIT, call).await)?)
+                let call = self.partner.trips.hold(self.sale.event, &hold, &buyer, &self.pass, &lines, trip);
+                self.ok_or_record(timeout(CALL_LIMIT, call).await)
             }
-            None => {
-                let place = Call::PlaceHold { pass: self.pass.clone(), hold, buyer, ttl_s: 0, lines };
-                self.call(place).await
-            }
+            None => self.call(Call::PlaceHold { pass: self.pass.clone(), hold, buyer, ttl_s: 0, lines }).await,
         };
-        match answer {
-            Ok(Answer::Done { seats, .. }) => {
+        match answer? {
+            Answer::Done { seats, .. } => {
                 let now = Instant::now();
                 let mut stats = self.sale.record.stats();
                 stats.record_hold(now.duration_since(start), now);
                 Some(Ok((hold, seats)))
             }
-            Ok(Answer::Rejected { why: rejection, .. }) => {
+            Answer::Rejected { why: rejection, .. } => {
                 self.sale.record.stats().refused(rejection.reason);
                 Some(Err(rejection))
             }
-            Err(_) => None,
         }
     }
 
@@ -286,7 +277,7 @@ impl Buyer {
         };
         if twice && let Some(second) = self.start_payment(&key, &hold, &order).await {
             let mut stats = self.sale.record.stats();
-            stats.pressed_twice += 1;
+            stats.duplicates += 1;
             // Count duplicate requests that got a different response.
             stats.inconsistent_responses += u64::from(!is_same_page(&first, &second));
         }
@@ -306,8 +297,8 @@ impl Buyer {
     }
 
     async fn start_payment(&self, key: &Id, hold: &Id, order: &Id) -> Option<Result<Payment, Rejected>> {
-        let start = self.partner.payments.start(self.sale.event, key, (hold, order));
-        self.ok_or_record(tokio::time::timeout(CALL_LIMIT, start).await)
+        let start = self.partner.payments.start(self.sale.event, key, hold, order);
+        self.ok_or_record(timeout(CALL_LIMIT, start).await)
     }
 
     /// Polls until the order is paid or its payment is being refunded. Returns whether it is paid.
@@ -315,13 +306,11 @@ impl Buyer {
         let deadline = Instant::now() + CALL_LIMIT;
         while Instant::now() < deadline {
             let poll = self.partner.payments.status(self.sale.event, &order);
-            let Some(Ok(payment)) = self.ok_or_record(tokio::time::timeout(CALL_LIMIT, poll).await) else {
+            let Some(Ok(payment)) = self.ok_or_record(timeout(CALL_LIMIT, poll).await) else {
                 return false;
             };
             if payment.state() == PaymentState::Paid {
-                let confirmed = ConfirmedOrder { order, seats };
-                let mut stats = self.sale.record.stats();
-                stats.record_order(confirmed, Instant::now());
+                self.sale.record.stats().record_order(ConfirmedOrder { order, seats }, Instant::now());
                 return true;
             }
             // The money arrived but bought no order, which is counted as an expired hold.
@@ -329,7 +318,7 @@ impl Buyer {
                 self.sale.record.stats().expired += 1;
                 return false;
             }
-            tokio::time::sleep(POLL_INTERVAL).await;
+            sleep(POLL_INTERVAL).await;
         }
         self.sale.record.stats().given_up += 1;
         false
@@ -353,16 +342,9 @@ impl Buyer {
         self.keys.next_id()
     }
 
-    async fn call(&mut self, call: Call) -> Result<Answer, GaveUp> {
+    async fn call(&mut self, call: Call) -> Option<Answer> {
         let key = self.key();
-        let pending = self.partner.sales.call(self.sale.event, key, call, CALL_LIMIT);
-        let answer = pending.await;
-        if let Err(error) = &answer {
-            let mut stats = self.sale.record.stats();
-            stats.given_up += 1;
-            stats.last_error = Some(error.to_string());
-        }
-        answer
+        self.ok_or_record(Ok(self.partner.sales.call(self.sale.event, key, call, CALL_LIMIT).await))
     }
 }
 

@@ -84,8 +84,7 @@ impl TicketKinds {
         };
         // The price list has whole euros, which are converted to cents.
         let list: toml::Table = files.prices.parse()?;
-        let fees = rows(&list, "fee").iter();
-        let fee: i64 = fees.filter_map(|fee| fee["amount"].as_integer()).sum();
+        let fee: i64 = rows(&list, "fee").iter().filter_map(|fee| fee["amount"].as_integer()).sum();
         let price = |section: &onsale_proto::channel::v1::Section| {
             let seat = section.rows.first().and_then(|row| row.seats.first());
             let category = &map.categories[seat.map_or(section.category, |seat| seat.category) as usize];

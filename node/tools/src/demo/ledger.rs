@@ -1,10 +1,11 @@
 //! The buyers' own record of the sale: confirmed orders, which the audit compares with the replicas, and latencies,
 //! pauses and errors. It is unrelated to an event's financial ledger.
 
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use hdrhistogram::Histogram;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::audit::ConfirmedOrder;
@@ -25,14 +26,12 @@ pub struct Stats {
     pub expired: u64,
     /// Parties whose seats are not adjacent.
     pub split_groups: u64,
-    /// Parties that found no seats.
-    pub went_home: u64,
+    pub found_no_seats: u64,
     /// Admitted visitors who never used their pass.
     pub no_shows: u64,
-    /// Orders for leftover places at the end of the sale.
-    pub latecomers: u64,
+    pub leftover_orders: u64,
     /// Calls that were sent twice with the same idempotency key.
-    pub pressed_twice: u64,
+    pub duplicates: u64,
     /// Duplicate calls whose two responses differed.
     pub inconsistent_responses: u64,
     /// Calls that never got a response.
@@ -65,10 +64,10 @@ impl BuyerRecord {
             released: 0,
             expired: 0,
             split_groups: 0,
-            went_home: 0,
+            found_no_seats: 0,
             no_shows: 0,
-            latecomers: 0,
-            pressed_twice: 0,
+            leftover_orders: 0,
+            duplicates: 0,
             inconsistent_responses: 0,
             given_up: 0,
             last_error: None,
@@ -81,7 +80,7 @@ impl BuyerRecord {
 
     /// Locks the statistics. Poisoning is ignored, because they are plain counters.
     pub fn stats(&self) -> MutexGuard<'_, Stats> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
@@ -95,8 +94,7 @@ impl Stats {
     }
 
     pub fn record_order(&mut self, order: ConfirmedOrder, now: Instant) {
-        let runs = order.seats.iter();
-        let counted = runs.filter(|run| !self.uncounted.contains(&run.section));
+        let counted = order.seats.iter().filter(|run| !self.uncounted.contains(&run.section));
         self.seats_sold += counted.map(|run| u64::from(run.count)).sum::<u64>();
         self.orders.push(order);
         self.acknowledged(now);

@@ -207,8 +207,7 @@ impl Scenario {
             }
             // Kill a node if that is due, and report any change of leader.
             let local = &mut self.cluster.local;
-            let step = kills.step(local, &self.api, sale.event, sold, &sale.record, &screen);
-            step.await?;
+            kills.step(local, &self.api, sale.event, sold, &sale.record, &screen).await?;
             sale.pause_at.store(kills.pause_threshold(), Ordering::Relaxed);
             let current_leader = *leader.borrow();
             if current_leader.is_some() && current_leader != known_leader {
@@ -375,10 +374,10 @@ impl Scenario {
             hold_max_ms: stats.hold_max_ms(),
             holds: stats.holds,
             released: stats.released,
-            found_no_seats: stats.went_home,
-            leftover_orders: stats.latecomers,
+            found_no_seats: stats.found_no_seats,
+            leftover_orders: stats.leftover_orders,
             refusals: stats.refusals.clone(),
-            duplicates: stats.pressed_twice,
+            duplicates: stats.duplicates,
             inconsistent: stats.inconsistent_responses,
             retries: total(|it| &it.retries),
             unknown: total(|it| &it.unknown),

@@ -1,7 +1,7 @@
 //! A simple ticket counter: a partner's client that buys, returns and exchanges tickets. Rejections become errors,
 //! which suits programs that stop at the first one.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Context as _, anyhow};
@@ -9,6 +9,7 @@ use bytes::Bytes;
 use onsale_cluster::components::{Net, WallClock};
 use onsale_proto::Rpc;
 use onsale_proto::channel::v1 as pb;
+use onsale_units::lock;
 use tonic::service::interceptor::InterceptedService;
 use tonic::{Response, Status};
 
@@ -40,8 +41,7 @@ impl TicketClient {
     }
 
     pub fn next_key(&self) -> Bytes {
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
-        Bytes::copy_from_slice(&keys.next_id())
+        Bytes::copy_from_slice(&lock(&self.keys).next_id())
     }
 
     /// Sends a request, and tries the nodes in turn until the outcome is certain.
@@ -86,8 +86,7 @@ impl TicketClient {
             order_id: Bytes::copy_from_slice(order),
             ..Default::default()
         };
-        let response = self.send(req);
-        Ok(response.await?.tickets)
+        Ok(self.send(req).await?.tickets)
     }
 
     /// Refunds the tickets at positions `places` in the order, or all if it is empty. Returns the released seats.
@@ -97,11 +96,9 @@ impl TicketClient {
             idempotency_key: self.next_key(),
             order_id: Bytes::copy_from_slice(order),
             places: places.to_vec(),
-            refund_least: 0,
             ..Default::default()
         };
-        let response = self.send(req);
-        Ok(response.await?.seats)
+        Ok(self.send(req).await?.seats)
     }
 
     /// Exchanges tickets for other seats. Any extra cost is paid at the provider.

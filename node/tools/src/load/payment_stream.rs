@@ -80,7 +80,7 @@ impl PaymentStream {
     }
 
     /// Starts the payment for a hold.
-    pub async fn begin(&self, event_id: u64, key: &Id, (hold, order): (&Id, &Id)) -> anyhow::Result<Payment> {
+    pub async fn begin(&self, event_id: u64, key: &Id, hold: &Id, order: &Id) -> anyhow::Result<Payment> {
         let (reply, response) = oneshot::channel();
         let request = StartPaymentRequest {
             event_id,

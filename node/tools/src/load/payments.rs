@@ -28,7 +28,8 @@ impl Payments {
         &self,
         event_id: u64,
         key: &Id,
-        (hold, order): (&Id, &Id),
+        hold: &Id,
+        order: &Id,
     ) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
         let request = pb::StartPaymentRequest {
             event_id,
@@ -37,15 +38,13 @@ impl Payments {
             order_id: bytes(order),
             ..pb::StartPaymentRequest::default()
         };
-        let reply = self.0.call(request);
-        Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
+        Ok(self.0.call(request).await?.map(|it| it.payment.unwrap_or_default()))
     }
 
     /// Returns the current state of an order's payment.
     pub async fn status(&self, event_id: u64, order: &Id) -> Result<Result<pb::Payment, Rejected>, GaveUp> {
         let request = pb::GetPaymentRequest { event_id, order_id: bytes(order) };
-        let reply = self.0.call(request);
-        Ok(reply.await?.map(|it| it.payment.unwrap_or_default()))
+        Ok(self.0.call(request).await?.map(|it| it.payment.unwrap_or_default()))
     }
 }
 

@@ -24,8 +24,11 @@ impl TripClient {
     pub async fn hold(
         &self,
         event_id: u64,
-        (hold, buyer, pass): (&Id, &Id, &str),
-        (lines, trip): (&[Line], pb::Trip),
+        hold: &Id,
+        buyer: &Id,
+        pass: &str,
+        lines: &[Line],
+        trip: pb::Trip,
     ) -> Result<Answer, GaveUp> {
         let request = pb::PlaceHoldRequest {
             event_id,
@@ -36,8 +39,7 @@ impl TripClient {
             trip: Some(trip),
             ..Default::default()
         };
-        let reply = self.0.call(request);
-        Ok(match reply.await? {
+        Ok(match self.0.call(request).await? {
             Ok(held) => unary::done_answer(held.revision, held.log_index, held.deadline_ms, &held.seats),
             Err(rejection) => Answer::Rejected { revision: 0, why: rejection },
         })

@@ -3,16 +3,21 @@
 
 use std::time::{Duration, Instant};
 
-use anyhow::{Context as _, anyhow, bail};
+use anyhow::{Context as _, Result, anyhow, bail};
 use onsale_api::audit::SignedCheckpoint;
 use onsale_api::requests::{Ceiling, EnableQueue, MoveQueue, Note, QueueSettings, SeatList, Span, Trust, TrustPurpose};
 use onsale_api::responses::{Applied, Blocked, Earnings, Payments, Queue, Upgrade};
 use onsale_api::timestamp;
 use onsale_audit::export;
+use onsale_cluster::components::WallClock as _;
 use onsale_map::level;
-use serde::Deserialize;
 use serde::de::DeserializeOwned;
-use ureq::Agent;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
+use ureq::typestate::WithBody;
+use ureq::{Agent, RequestBuilder};
+
+use crate::load::connect::MachineClock;
 
 /// The timeout of one request, including its response.
 const CALL_MAX: Duration = Duration::from_secs(10);
@@ -166,24 +171,20 @@ impl Api {
     }
 
     /// Returns the metrics of a node that asks for a key.
-    pub fn metrics_of(&self, address: &str) -> anyhow::Result<String> {
+    pub fn metrics_of(&self, address: &str) -> Result<String> {
         let request = agent(Duration::from_secs(2)).get(format!("http://{address}/metrics"));
-        let mut response = request.header("authorization", &self.authorization).call()?;
-        if !response.status().is_success() {
-            bail!("{address}/metrics returned status {}", response.status());
-        }
-        Ok(response.body_mut().with_config().limit(BODY_BYTES_MAX).read_to_string()?)
+        read_text(request.header("authorization", &self.authorization).call()?, address, "/metrics")
     }
 
     /// Creates an event and opens its sale.
-    pub fn open_event(&self, event: &NewEvent<'_>) -> anyhow::Result<Event> {
+    pub fn open_event(&self, event: &NewEvent<'_>) -> Result<Event> {
         let created = self.create_event(event)?;
         self.command(created.event_id, "open").context("cannot open the sale")?;
         Ok(created)
     }
 
     /// Creates an event without opening its sale.
-    pub fn create_event(&self, event: &NewEvent<'_>) -> anyhow::Result<Event> {
+    pub fn create_event(&self, event: &NewEvent<'_>) -> Result<Event> {
         let name = serde_json::to_string(event.name)?;
         let venue = serde_json::to_string(event.venue)?;
         let (test_mode, dedupe) = (event.test_mode, event.dedupe);
@@ -197,16 +198,16 @@ impl Api {
         .into_bytes();
         body.extend_from_slice(event.plan);
         body.push(b'}');
-        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
-        let created: Event = slow_api.call(Method::Post, "/v1/events", &body).context("cannot create the event")?;
+        let created: Event =
+            self.for_uploads().call(Method::Post, "/v1/events", &body).context("cannot create the event")?;
         // The tools add their partners later, and all of them sell.
         self.admit_all_partners(created.event_id).context("cannot admit the partners")?;
         Ok(created)
     }
 
     /// Lets every partner sell a new event. A cluster of an earlier release does so anyway, and may lack the route.
-    pub fn admit_all_partners(&self, event: u64) -> anyhow::Result<()> {
-        let Nodes { log_level, .. } = self.call(Method::Get, "/v1/nodes", b"")?;
+    pub fn admit_all_partners(&self, event: u64) -> Result<()> {
+        let Nodes { log_level, .. } = self.get("/v1/nodes")?;
         if log_level >= level::SAFE_DEFAULTS {
             self.call_raw(Method::Put, &format!("/v1/events/{event}/sellers"), br#"{"invited_only":false}"#)?;
         }
@@ -214,77 +215,72 @@ impl Api {
     }
 
     /// Sets an event's price list, given as TOML.
-    pub fn set_prices(&self, event: u64, list: &str) -> anyhow::Result<()> {
+    pub fn set_prices(&self, event: u64, list: &str) -> Result<()> {
         let path = format!("/v1/events/{event}/prices");
-        self.call_raw(Method::Put, &path, list.as_bytes()).context("cannot set the price list")?;
-        Ok(())
+        self.call_raw(Method::Put, &path, list.as_bytes()).context("cannot set the price list").map(drop)
     }
 
-    pub fn set_policy(&self, event: u64, policy: &str) -> anyhow::Result<()> {
+    pub fn set_policy(&self, event: u64, policy: &str) -> Result<()> {
         let path = format!("/v1/events/{event}/policy");
         self.call_raw(Method::Put, &path, policy.as_bytes()).map(drop)
     }
 
-    pub(crate) fn revise_plan(&self, event: u64, plan: &[u8]) -> anyhow::Result<serde_json::Value> {
-        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
+    pub(crate) fn revise_plan(&self, event: u64, plan: &[u8]) -> Result<Value> {
         let path = format!("/v1/events/{event}/plan/revisions");
-        slow_api.call(Method::Post, &path, &[b"{\"plan\":", plan, b"}"].concat())
+        self.for_uploads().call(Method::Post, &path, &[b"{\"plan\":", plan, b"}"].concat())
     }
 
-    pub(crate) fn import_orders(&self, event: u64, csv: &str) -> anyhow::Result<()> {
-        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
+    pub(crate) fn import_orders(&self, event: u64, csv: &str) -> Result<()> {
         let path = format!("/v1/events/{event}/imports?kind=orders");
-        slow_api.call_raw(Method::Post, &path, csv.as_bytes())?;
-        Ok(())
+        self.for_uploads().call_raw(Method::Post, &path, csv.as_bytes()).map(drop)
     }
 
-    pub(crate) fn upload_statement(&self, csv: &str) -> anyhow::Result<serde_json::Value> {
-        let slow_api = Api { agent: agent(CREATION_MAX), ..self.clone() };
-        slow_api.call(Method::Post, "/v1/bank/statements", csv.as_bytes())
+    pub(crate) fn upload_statement(&self, csv: &str) -> Result<Value> {
+        self.for_uploads().call(Method::Post, "/v1/bank/statements", csv.as_bytes())
     }
 
-    pub(crate) fn get_json(&self, path: &str) -> anyhow::Result<serde_json::Value> {
-        self.call(Method::Get, path, b"")
+    pub(crate) fn get_json(&self, path: &str) -> Result<Value> {
+        self.get(path)
     }
 
-    pub(crate) fn get_bytes(&self, path: &str) -> anyhow::Result<Vec<u8>> {
+    pub(crate) fn get_bytes(&self, path: &str) -> Result<Vec<u8>> {
         self.call_raw(Method::Get, path, b"")
     }
 
-    pub(crate) fn set_profile(&self, json: &str) -> anyhow::Result<()> {
+    pub(crate) fn set_profile(&self, json: &str) -> Result<()> {
         self.call_raw(Method::Put, "/v1/profile?organiser=onsale", json.as_bytes()).map(drop)
     }
 
     /// Reads a route below an event.
-    pub fn read(&self, event: u64, route: &str) -> anyhow::Result<Vec<u8>> {
-        self.call_raw(Method::Get, &format!("/v1/events/{event}/{route}"), b"")
+    pub fn read(&self, event: u64, route: &str) -> Result<Vec<u8>> {
+        self.get_bytes(&format!("/v1/events/{event}/{route}"))
     }
 
     /// Posts to a route below an event.
-    pub fn post<T: DeserializeOwned>(&self, event: u64, route: &str, body: &serde_json::Value) -> anyhow::Result<T> {
+    pub fn post<T: DeserializeOwned>(&self, event: u64, route: &str, body: &Value) -> Result<T> {
         let path = format!("/v1/events/{event}/{route}");
         self.call(Method::Post, &path, body.to_string().as_bytes())
     }
 
     /// Returns the revenue from an event's paid orders.
-    pub fn earnings(&self, event: u64) -> anyhow::Result<Earnings> {
-        self.call(Method::Get, &format!("/v1/events/{event}/earnings"), b"")
+    pub fn earnings(&self, event: u64) -> Result<Earnings> {
+        self.get(&format!("/v1/events/{event}/earnings"))
     }
 
     /// Returns an event's pending payments and refunds.
-    pub fn payments(&self, event: u64) -> anyhow::Result<Payments> {
-        self.call(Method::Get, &format!("/v1/events/{event}/payments"), b"")
+    pub fn payments(&self, event: u64) -> Result<Payments> {
+        self.get(&format!("/v1/events/{event}/payments"))
     }
 
     /// Enables the waiting room of an event that is not yet on sale.
-    pub fn enable_waiting_room(&self, event: u64, queue: &EnableQueue) -> anyhow::Result<()> {
+    pub fn enable_waiting_room(&self, event: u64, queue: &EnableQueue) -> Result<()> {
         let path = format!("/v1/events/{event}/queue");
         self.call_raw(Method::Post, &path, &serde_json::to_vec(queue)?).context("cannot enable the waiting room")?;
         Ok(())
     }
 
     /// Stops a waiting room from admitting visitors.
-    pub fn pause_queue(&self, event: u64) -> anyhow::Result<()> {
+    pub fn pause_queue(&self, event: u64) -> Result<()> {
         let queue = self.queue(event)?;
         let settings = QueueSettings {
             paused: true,
@@ -295,97 +291,79 @@ impl Api {
             hold_ms: queue.hold_ms,
             weights: Vec::new(),
         };
-        let path = format!("/v1/events/{event}/queue");
-        self.call_raw(Method::Put, &path, &serde_json::to_vec(&settings)?)?;
-        Ok(())
+        self.put(&format!("/v1/events/{event}/queue"), &settings)
     }
 
     /// Reschedules a waiting room whose draw has not happened yet.
-    pub fn move_queue(&self, event: u64, times: &MoveQueue) -> anyhow::Result<()> {
-        let path = format!("/v1/events/{event}/queue/times");
-        self.call_raw(Method::Put, &path, &serde_json::to_vec(times)?)?;
-        Ok(())
+    pub fn move_queue(&self, event: u64, times: &MoveQueue) -> Result<()> {
+        self.put(&format!("/v1/events/{event}/queue/times"), times)
     }
 
     /// Trusts tokens that a partner signs with this key.
-    pub fn trust(
-        &self,
-        event: u64,
-        partner_id: u32,
-        public_key: &[u8; 32],
-        purpose: TrustPurpose,
-    ) -> anyhow::Result<()> {
-        let path = format!("/v1/events/{event}/queue/trust");
+    pub fn trust(&self, event: u64, partner_id: u32, public_key: &[u8; 32], purpose: TrustPurpose) -> Result<()> {
         let body = Trust { partner_id, public_key: Some(hex::encode(public_key)), purpose: Some(purpose) };
-        self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
-        Ok(())
+        self.put(&format!("/v1/events/{event}/queue/trust"), &body)
     }
 
     /// Creates a new signing key for waiting-room passes.
-    pub fn rotate_pass_key(&self) -> anyhow::Result<()> {
-        self.call_raw(Method::Post, "/v1/pass-keys", b"")?;
-        Ok(())
+    pub fn rotate_pass_key(&self) -> Result<()> {
+        self.trigger("/v1/pass-keys")
     }
 
-    pub fn queue(&self, event: u64) -> anyhow::Result<Queue> {
-        self.call(Method::Get, &format!("/v1/events/{event}/queue"), b"")
+    pub fn queue(&self, event: u64) -> Result<Queue> {
+        self.get(&format!("/v1/events/{event}/queue"))
     }
 
     /// Creates a signed checkpoint of the audit log.
-    pub fn checkpoint(&self) -> anyhow::Result<SignedCheckpoint> {
+    pub fn checkpoint(&self) -> Result<SignedCheckpoint> {
         self.call(Method::Post, export::CHECKPOINTS_PATH, b"")
     }
 
     /// Exports the audit log for `onsale verify-audit`.
-    pub fn audit_export(&self) -> anyhow::Result<Vec<u8>> {
+    pub fn audit_export(&self) -> Result<Vec<u8>> {
         let mut file = Vec::new();
-        let get = |path: &str| self.call_raw(Method::Get, path, b"");
+        let get = |path: &str| self.get_bytes(path);
         export::write(&self.checkpoint()?, &get, &mut file)?;
         Ok(file)
     }
 
     /// Returns the waiting room's evidence for `onsale verify-queue`.
-    pub fn evidence(&self, event: u64) -> anyhow::Result<Vec<u8>> {
+    pub fn evidence(&self, event: u64) -> Result<Vec<u8>> {
         self.read(event, "queue/evidence")
     }
 
     /// Changes an event's phase. `verb` is `open`, `pause`, `resume`, `close` or `reopen`.
-    pub fn command(&self, event: u64, verb: &str) -> anyhow::Result<()> {
-        self.call_raw(Method::Post, &format!("/v1/events/{event}/{verb}"), b"")?;
-        Ok(())
+    pub fn command(&self, event: u64, verb: &str) -> Result<()> {
+        self.trigger(&format!("/v1/events/{event}/{verb}"))
     }
 
     /// Leaves a note for the box office.
-    pub fn set_note(&self, event: u64, note: &str) -> anyhow::Result<()> {
-        let body = Note { note: note.into() };
-        let path = format!("/v1/events/{event}/note");
-        self.call_raw(Method::Put, &path, &serde_json::to_vec(&body)?)?;
-        Ok(())
+    pub fn set_note(&self, event: u64, note: &str) -> Result<()> {
+        self.put(&format!("/v1/events/{event}/note"), &Note { note: note.into() })
     }
 
     /// Takes seats off sale for a purpose.
-    pub fn block_for(&self, event: u64, purpose: &str, seats: Vec<Span>) -> anyhow::Result<Applied> {
+    pub fn block_for(&self, event: u64, purpose: &str, seats: Vec<Span>) -> Result<Applied> {
         let purpose = Some(purpose.to_owned());
         let body = serde_json::to_vec(&SeatList { seats, purpose, ..SeatList::default() })?;
         self.call(Method::Post, &format!("/v1/events/{event}/block"), &body)
     }
 
-    pub fn blocked(&self, event: u64) -> anyhow::Result<Blocked> {
-        self.call(Method::Get, &format!("/v1/events/{event}/blocked"), b"")
+    pub fn blocked(&self, event: u64) -> Result<Blocked> {
+        self.get(&format!("/v1/events/{event}/blocked"))
     }
 
-    pub fn event(&self, event: u64) -> anyhow::Result<Event> {
-        self.call(Method::Get, &format!("/v1/events/{event}"), b"")
+    pub fn event(&self, event: u64) -> Result<Event> {
+        self.get(&format!("/v1/events/{event}"))
     }
 
     /// Reads an event linearizably, whereas `event` may read a slightly stale replica.
-    pub fn event_linearizable(&self, event: u64) -> anyhow::Result<Event> {
-        let path = format!("/v1/events/{event}?linearizable=true");
-        self.call(Method::Get, &path, b"")
+    pub fn event_linearizable(&self, event: u64) -> Result<Event> {
+        self.get(&format!("/v1/events/{event}?linearizable=true"))
     }
 
     /// Reads an event, trying each node only once.
-    pub fn event_without_retry(&self, event: u64) -> anyhow::Result<Event> {
+    pub fn event_without_retry(&self, event: u64) -> Result<Event> {
         let path = format!("/v1/events/{event}");
         let mut last = anyhow!("no node is available");
         for address in &self.addresses {
@@ -398,41 +376,38 @@ impl Api {
     }
 
     /// Creates a partner and an API key for it.
-    pub fn create_partner(&self, name: &str) -> anyhow::Result<Partner> {
-        let body = serde_json::to_vec(&serde_json::json!({ "name": name }))?;
+    pub fn create_partner(&self, name: &str) -> Result<Partner> {
+        let body = serde_json::to_vec(&json!({ "name": name }))?;
         let PartnerId { partner_id } =
             self.call(Method::Post, "/v1/partners", &body).context("cannot create a partner")?;
-        let body = serde_json::to_vec(&serde_json::json!({ "partner_id": partner_id }))?;
+        let body = serde_json::to_vec(&json!({ "partner_id": partner_id }))?;
         let Key { key } = self.call(Method::Post, "/v1/keys", &body).context("cannot create an API key")?;
         Ok(Partner { partner_id, name: name.to_owned(), key })
     }
 
-    pub fn waive_backup(&self) -> anyhow::Result<()> {
-        self.call_raw(Method::Post, "/v1/backup/waiver", b"").map(drop)
+    pub fn waive_backup(&self) -> Result<()> {
+        self.trigger("/v1/backup/waiver")
     }
 
-    pub fn groups(&self) -> anyhow::Result<Vec<Group>> {
-        let Groups { groups } = self.call(Method::Get, "/v1/groups", b"")?;
-        Ok(groups)
+    pub fn groups(&self) -> Result<Vec<Group>> {
+        Ok(self.get::<Groups>("/v1/groups")?.groups)
     }
 
-    pub fn nodes(&self) -> anyhow::Result<Vec<NodeView>> {
-        let Nodes { nodes, .. } = self.call(Method::Get, "/v1/nodes", b"")?;
-        Ok(nodes)
+    pub fn nodes(&self) -> Result<Vec<NodeView>> {
+        Ok(self.get::<Nodes>("/v1/nodes")?.nodes)
     }
 
-    pub fn promote(&self, node: u64) -> anyhow::Result<()> {
-        self.call_raw(Method::Post, &format!("/v1/nodes/{node}/promote"), b"")?;
-        Ok(())
+    pub fn promote(&self, node: u64) -> Result<()> {
+        self.trigger(&format!("/v1/nodes/{node}/promote"))
     }
 
     /// Returns the progress of the cluster's upgrade.
-    pub fn upgrade(&self) -> anyhow::Result<Upgrade> {
-        self.call(Method::Get, "/v1/upgrade", b"")
+    pub fn upgrade(&self) -> Result<Upgrade> {
+        self.get("/v1/upgrade")
     }
 
     /// Makes a single attempt to finish the upgrade. The error names any nodes that prevent it.
-    pub fn finish_upgrade(&self) -> anyhow::Result<Upgrade> {
+    pub fn finish_upgrade(&self) -> Result<Upgrade> {
         let address = self.addresses.first().context("no node is available")?;
         let key = idempotency_key();
         let path = "/v1/upgrade/finish";
@@ -443,20 +418,18 @@ impl Api {
     }
 
     /// Hands a group's leadership to another of its voters.
-    pub fn transfer(&self, group: u32, to: u64) -> anyhow::Result<()> {
-        let body = serde_json::to_vec(&serde_json::json!({ "to": to }))?;
-        self.call_raw(Method::Post, &format!("/v1/groups/{group}/transfer"), &body)?;
-        Ok(())
+    pub fn transfer(&self, group: u32, to: u64) -> Result<()> {
+        let body = serde_json::to_vec(&json!({ "to": to }))?;
+        self.call_raw(Method::Post, &format!("/v1/groups/{group}/transfer"), &body).map(drop)
     }
 
-    pub fn drain(&self, node: u64) -> anyhow::Result<()> {
-        self.call_raw(Method::Post, &format!("/v1/nodes/{node}/drain"), b"")?;
-        Ok(())
+    pub fn drain(&self, node: u64) -> Result<()> {
+        self.trigger(&format!("/v1/nodes/{node}/drain"))
     }
 
     /// Makes the cluster accept a node's new data directory. Also succeeds if an earlier attempt did so, but its
     /// response was lost.
-    pub fn replace(&self, node: u64) -> anyhow::Result<()> {
+    pub fn replace(&self, node: u64) -> Result<()> {
         match self.call_raw(Method::Post, &format!("/v1/nodes/{node}/replace"), b"{}") {
             Err(error) => {
                 let nodes = self.nodes()?;
@@ -468,7 +441,7 @@ impl Api {
     }
 
     /// Removes a node. Also succeeds if an earlier attempt did so, but its response was lost.
-    pub fn remove(&self, node: u64) -> anyhow::Result<()> {
+    pub fn remove(&self, node: u64) -> Result<()> {
         match self.call_raw(Method::Delete, &format!("/v1/nodes/{node}"), b"") {
             Err(error) if self.nodes()?.iter().any(|it| it.node_id == node) => Err(error),
             Err(_) | Ok(_) => Ok(()),
@@ -476,7 +449,7 @@ impl Api {
     }
 
     /// Returns the raw snapshot of one specific node's replica.
-    pub fn dump(&self, address: &str, node: u64, event: u64) -> anyhow::Result<Dump> {
+    pub fn dump(&self, address: &str, node: u64, event: u64) -> Result<Dump> {
         let path = format!("/v1/events/{event}/dump");
         let deadline = Instant::now() + RETRY_FOR;
         loop {
@@ -490,13 +463,31 @@ impl Api {
         }
     }
 
-    fn call<T: DeserializeOwned>(&self, method: Method, path: &str, body: &[u8]) -> anyhow::Result<T> {
+    /// Returns a client with a longer timeout.
+    fn for_uploads(&self) -> Api {
+        Api { agent: agent(CREATION_MAX), ..self.clone() }
+    }
+
+    fn get<T: DeserializeOwned>(&self, path: &str) -> Result<T> {
+        self.call(Method::Get, path, b"")
+    }
+
+    fn put(&self, path: &str, body: &impl Serialize) -> Result<()> {
+        self.call_raw(Method::Put, path, &serde_json::to_vec(body)?).map(drop)
+    }
+
+    /// Posts without a body, and ignores the response.
+    fn trigger(&self, path: &str) -> Result<()> {
+        self.call_raw(Method::Post, path, b"").map(drop)
+    }
+
+    fn call<T: DeserializeOwned>(&self, method: Method, path: &str, body: &[u8]) -> Result<T> {
         let answer = self.call_raw(method, path, body)?;
         serde_json::from_slice(&answer).with_context(|| format!("{path} returned an unexpected response"))
     }
 
     /// Tries the nodes in turn, with one idempotency key, until the request succeeds or fails permanently.
-    fn call_raw(&self, method: Method, path: &str, body: &[u8]) -> anyhow::Result<Vec<u8>> {
+    fn call_raw(&self, method: Method, path: &str, body: &[u8]) -> Result<Vec<u8>> {
         let deadline = Instant::now() + RETRY_FOR;
         let key = idempotency_key();
         for address in self.addresses.iter().cycle() {
@@ -519,15 +510,14 @@ impl Api {
         key: Option<&str>,
     ) -> Result<Vec<u8>, Failure> {
         let url = format!("http://{address}{path}");
+        let send = |request: RequestBuilder<WithBody>| {
+            self.with_headers(request, key).header("content-type", "application/json").send(body)
+        };
         let result = match method {
             Method::Get => self.with_headers(self.agent.get(&url), None).call(),
             Method::Delete => self.with_headers(self.agent.delete(&url), key).call(),
-            Method::Put => {
-                self.with_headers(self.agent.put(&url), key).header("content-type", "application/json").send(body)
-            }
-            Method::Post => {
-                self.with_headers(self.agent.post(&url), key).header("content-type", "application/json").send(body)
-            }
+            Method::Put => send(self.agent.put(&url)),
+            Method::Post => send(self.agent.post(&url)),
         };
         let mut response = result.map_err(|error| Failure::Transient(anyhow!("cannot reach {address}: {error}")))?;
         let status = response.status();
@@ -549,7 +539,7 @@ impl Api {
         Err(if may_retry && !forbids_retry(&answer) { Failure::Transient(error) } else { Failure::Permanent(error) })
     }
 
-    fn with_headers<B>(&self, request: ureq::RequestBuilder<B>, key: Option<&str>) -> ureq::RequestBuilder<B> {
+    fn with_headers<B>(&self, request: RequestBuilder<B>, key: Option<&str>) -> RequestBuilder<B> {
         let request = request.header("authorization", &self.authorization);
         match key {
             Some(key) => request.header("idempotency-key", key),
@@ -561,22 +551,20 @@ impl Api {
 /// Returns whether an error response says that retrying is pointless. A 404 is exempt, because it may come from a node
 /// with a stale cluster map.
 fn forbids_retry(problem: &[u8]) -> bool {
-    serde_json::from_slice::<serde_json::Value>(problem)
+    serde_json::from_slice::<Value>(problem)
         .is_ok_and(|problem| problem["retry"] == "never" && problem["status"].as_u64() != Some(404))
 }
 
 /// Formats the time `ahead` from now as an API timestamp.
 pub fn time_in(ahead: Duration) -> String {
-    use onsale_cluster::components::WallClock as _;
-    let now_ms = crate::load::connect::MachineClock.now_ms();
+    let now_ms = MachineClock.now_ms();
     timestamp::format((now_ms + ahead.as_millis() as u64) as i64)
 }
 
 fn idempotency_key() -> String {
-    use onsale_cluster::components::WallClock as _;
     use rand::RngExt as _;
     let random: [u8; 10] = rand::make_rng::<rand::rngs::StdRng>().random();
-    let now_ms = crate::load::connect::MachineClock.now_ms();
+    let now_ms = MachineClock.now_ms();
     uuid::Builder::from_unix_timestamp_millis(now_ms, &random).into_uuid().to_string()
 }
 
@@ -596,12 +584,12 @@ pub fn is_ready(address: &str) -> bool {
 }
 
 /// Returns a node's metrics in the Prometheus text format.
-pub fn metrics(address: &str) -> anyhow::Result<String> {
+pub fn metrics(address: &str) -> Result<String> {
     get_public(address, "/metrics")
 }
 
 /// Reads a route that needs no API key.
-fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
+fn get_public(address: &str, path: &str) -> Result<String> {
     let agent = agent(Duration::from_secs(2));
     let get = |scheme: &str| agent.get(format!("{scheme}://{address}{path}")).call();
     let mut response = get("http")?;
@@ -609,6 +597,10 @@ fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
         // The node accepts only TLS.
         response = get("https")?;
     }
+    read_text(response, address, path)
+}
+
+fn read_text(mut response: ureq::http::Response<ureq::Body>, address: &str, path: &str) -> Result<String> {
     if !response.status().is_success() {
         bail!("{address}{path} returned status {}", response.status());
     }
@@ -617,8 +609,6 @@ fn get_public(address: &str, path: &str) -> anyhow::Result<String> {
 }
 
 /// Runs blocking calls on the runtime's blocking pool.
-pub async fn run_blocking<T: Send + 'static>(
-    work: impl FnOnce() -> anyhow::Result<T> + Send + 'static,
-) -> anyhow::Result<T> {
+pub async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> Result<T> + Send + 'static) -> Result<T> {
     tokio::task::spawn_blocking(work).await.context("a request to the cluster API panicked")?
 }

@@ -6,8 +6,9 @@
 use std::collections::VecDeque;
 use std::io;
 use std::net::{TcpListener, UdpSocket};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
+use onsale_units::lock;
 use rand::{RngExt as _, rngs::StdRng};
 
 /// Lies below the kernel's ephemeral range, so that outgoing connections cannot take the ports of a restarting node.
@@ -40,7 +41,7 @@ fn claim(port: u16) -> io::Result<()> {
     static CLAIMS: Mutex<VecDeque<UdpSocket>> = Mutex::new(VecDeque::new());
     let claim = UdpSocket::bind(("127.0.0.1", port))?;
     TcpListener::bind(("127.0.0.1", port))?;
-    let mut claims = CLAIMS.lock().unwrap_or_else(PoisonError::into_inner);
+    let mut claims = lock(&CLAIMS);
     if claims.len() == CLAIMS_MAX {
         claims.pop_front();
     }

@@ -127,8 +127,7 @@ impl Extractor {
         let arriving = group.arrivals.iter().find(|it| it.sale_id == self.sale);
         let complete = arriving.filter(|it| it.pieces.iter().any(|piece| piece.digest.is_some()));
         self.arrived = complete.map(|it| it.number);
-        let mut sales = group.sales.into_iter();
-        let Some(part) = sales.find(|part| part.sale_id == self.sale) else {
+        let Some(part) = group.sales.into_iter().find(|part| part.sale_id == self.sale) else {
             return Ok(());
         };
         ensure!(part.frozen.is_none(), FROZEN);

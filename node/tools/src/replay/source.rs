@@ -89,7 +89,7 @@ pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
     groups: Vec<GroupId>,
     open: impl Fn(GroupId) -> anyhow::Result<(Option<Bytes>, Items)>,
 ) -> anyhow::Result<(SaleLog, Proof)> {
-    let read = |group| read_group(event.sale_id, group, open(group)?);
+    let read = |group| open(group).and_then(|(snapshot, items)| read_group(event.sale_id, group, snapshot, items));
     let (mut segments, mut proof, replica) = read(event.group)?;
     let mut segment = segments.pop().context("the backup of its group does not have it yet")?;
     ensure!(segment.fenced_by == 0, "the backup ends while it is being moved: try again when the move has finished");
@@ -134,7 +134,8 @@ pub(crate) fn assemble<Items: Iterator<Item = anyhow::Result<Item>>>(
 fn read_group(
     event: u64,
     group: GroupId,
-    (snapshot, items): (Option<Bytes>, impl Iterator<Item = anyhow::Result<Item>>),
+    snapshot: Option<Bytes>,
+    items: impl Iterator<Item = anyhow::Result<Item>>,
 ) -> anyhow::Result<(Vec<Segment>, Proof, ShadowReplica)> {
     let replica = ShadowReplica::start(group)?;
     let mut extractor = Extractor::new(event);

@@ -134,8 +134,7 @@ impl Study {
     }
 
     pub(crate) fn channel_name(&self, channel: u16) -> String {
-        let name = self.channels.get(&channel).cloned();
-        name.unwrap_or_else(|| format!("Channel {channel}"))
+        self.channels.get(&channel).cloned().unwrap_or_else(|| format!("Channel {channel}"))
     }
 
     /// Returns the channels that had any activity in any scenario.

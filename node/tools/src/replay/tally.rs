@@ -195,8 +195,7 @@ impl Tally {
     /// Returns how long after the opening `percent` of the seats were sold.
     fn sold_after_ms(&self, percent: u64) -> Option<u64> {
         let min = (self.metrics.seats_for_sale * percent).max(1);
-        let mut timeline = self.timeline.iter();
-        let reached = timeline.find(|point| u64::from(point.sold) * 100 >= min)?;
+        let reached = self.timeline.iter().find(|point| u64::from(point.sold) * 100 >= min)?;
         Some(reached.at_ms.saturating_sub(self.opened_ms?))
     }
 

@@ -164,8 +164,7 @@ impl Ledger {
         let fails = self.happens(self.switches.refund_fails);
         let fails_later = self.happens(self.switches.refund_returns);
         let status = self.payments.get_mut(&request.payment)?;
-        let mut charges = status.charges.iter_mut();
-        let charge = charges.find(|charge| charge.id == request.charge)?;
+        let charge = status.charges.iter_mut().find(|charge| charge.id == request.charge)?;
         let amount = request.amount.unwrap_or(charge.amount);
         let is_duplicate = charge.refunds.iter().any(|it| it.number == request.number);
         if !is_duplicate && (0..=charge.remaining_amount()).contains(&amount) {

@@ -2,13 +2,14 @@
 //! one another.
 
 use std::path::Path;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::{Context as _, bail};
 use onsale_cluster::components::Net;
 use onsale_payments::sandbox::PaymentStatus;
 use onsale_payments::signature::standard;
+use onsale_units::lock;
 use tokio::sync::Semaphore;
 use tokio::time::{sleep, timeout};
 
@@ -140,6 +141,6 @@ impl Webhooks {
     }
 
     fn idle(&self) -> MutexGuard<'_, Vec<(usize, Connection)>> {
-        self.idle.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.idle)
     }
 }

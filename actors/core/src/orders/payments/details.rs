@@ -154,8 +154,7 @@ impl Payment {
 
     /// Returns the money that has arrived in the order's currency, less completed and owed refunds.
     pub fn received(&self) -> i64 {
-        let charges = self.charges.iter();
-        let own = charges.filter(|it| it.money.currency == self.money.currency);
+        let own = self.charges.iter().filter(|it| it.money.currency == self.money.currency);
         sum(own.map(|it| {
             let refunds = sum([it.owed(), it.refunded()]);
             it.money.amount.saturating_sub(refunds)
@@ -197,8 +196,7 @@ impl Payment {
 impl Payments {
     /// Returns the slow payments that are still awaited.
     pub fn in_transit(&self) -> impl Iterator<Item = &Payment> {
-        let slow = self.slow.iter().filter_map(|(_, order)| self.get(*order));
-        slow.filter(|payment| payment.is_processing())
+        self.slow.iter().filter_map(|(_, order)| self.get(*order)).filter(|payment| payment.is_processing())
     }
 
     /// Returns a slow payment that needs `SweepOrders` at this time.

@@ -85,8 +85,7 @@ impl Charge {
             until: if self.repayments().is_empty() { 0 } else { self.money.amount },
         });
         let whole = whole.filter(|_| !self.is_itemised());
-        let all = self.partial_refunds().iter().copied().chain(whole);
-        all.filter(|refund| !self.is_replaced(refund))
+        self.partial_refunds().iter().copied().chain(whole).filter(|refund| !self.is_replaced(refund))
     }
 
     /// Returns whether `parts` lists even a full refund. It does once a dispute is lost or a refund is withdrawn (no
@@ -179,6 +178,12 @@ impl Charge {
             });
             self.next_refund_number = self.next_refund_number.saturating_add(1);
         }
+    }
+
+    /// Returns the part that was neither refunded nor taken back.
+    pub fn on_account(&self) -> i64 {
+        let lost = if self.is_lost() { self.disputed() } else { 0 };
+        self.money.amount.saturating_sub(sum([self.refunded(), lost])).max(0)
     }
 }
 
@@ -343,13 +348,5 @@ impl Payments {
                 None => Err(Rejection::UnknownPayment),
             },
         }
-    }
-}
-
-impl Charge {
-    /// Returns the part that was neither refunded nor taken back.
-    pub fn on_account(&self) -> i64 {
-        let lost = if self.is_lost() { self.disputed() } else { 0 };
-        self.money.amount.saturating_sub(sum([self.refunded(), lost])).max(0)
     }
 }

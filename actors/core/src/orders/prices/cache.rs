@@ -102,7 +102,7 @@ impl Prices {
             debug_assert_eq!(self.quote(query, |_| {}).ok().as_ref(), Some(&*hit.price));
             return Ok(Arc::clone(&hit.price));
         }
-        let stock = (current.limited_rules.iter()).map(|rule| self.normalized_stock(current, *rule, query)).collect();
+        let stock = current.limited_rules.iter().map(|rule| self.normalized_stock(current, *rule, query)).collect();
         let price = self.calculate(query)?;
         // Share the `Arc` of an equal recent price, such as that of the batch's first hold, which bypassed this cache.
         // With a separate copy, `reserve` would have to search for the shared one on every hold.

@@ -6,11 +6,11 @@ use super::{NewPrice, PriceQuery, Prices};
 use crate::ids::{ChannelId, HoldId};
 use crate::price::{Basket, Price, PricingError, PurchaseOptions, Scratch};
 use crate::rejection::Rejection;
-use crate::seating::Buyer;
+use crate::seating::{Buyer, SoldNumber};
 
 impl Prices {
     /// Reorders the tickets of the order `sold`, or else of the hold. See `Price::reorder`.
-    pub fn reorder(&mut self, sold: Option<crate::seating::SoldNumber>, hold: HoldId, positions: &[u16]) {
+    pub fn reorder(&mut self, sold: Option<SoldNumber>, hold: HoldId, positions: &[u16]) {
         let price = match sold {
             Some(sold) => self.order_prices.get_mut(sold),
             None => self.hold_prices.get_mut(hold.0),
@@ -25,11 +25,7 @@ impl Prices {
     /// The current list decides what can be bought, so a withdrawn code is refused. A type that has gone off sale can
     /// stay in a hold, but the hold gets no more of it.
     #[cold]
-    pub fn check_change(
-        &self,
-        query: &PriceQuery<'_>,
-        (earlier, date_ms): (&Price, u64),
-    ) -> Result<NewPrice, Rejection> {
+    pub fn check_change(&self, query: &PriceQuery<'_>, earlier: &Price, date_ms: u64) -> Result<NewPrice, Rejection> {
         let Price { version, at_ms, .. } = *earlier;
         let list = &self.list(version).ok_or(Rejection::NoPrices)?.list;
         let mut stock = Vec::new();
@@ -79,8 +75,7 @@ impl Prices {
         stored.list.recompute_totals(&mut price, channel);
         let total_max = options.and_then(|it| it.total_max);
         if total_max.is_some_and(|max| price.total > max) {
-            let total = price.total.unsigned_abs();
-            return Err(Rejection::PriceAboveMaximum { total });
+            return Err(Rejection::PriceAboveMaximum { total: price.total.unsigned_abs() });
         }
         Ok(NewPrice::new(price))
     }

@@ -22,11 +22,12 @@ pub struct Forfeit {
 stored!(Forfeit: rule tickets amount orders);
 
 impl Prices {
-    /// Prices the remaining tickets under the order's own rules. See `List::price_rest`.
+    /// Prices the remaining tickets under the order's own rules. See `List::price_remaining`.
     pub fn price_remaining(
         &self,
         price: &Price,
-        (channel, buyer): (ChannelId, Buyer),
+        channel: ChannelId,
+        buyer: Buyer,
         remaining: &[Option<u16>],
         add_ons: &[PriceLocation],
     ) -> Option<Price> {

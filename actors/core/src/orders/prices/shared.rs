@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::Prices;
+use crate::collections::collect_map;
 use crate::ids::HoldId;
 use crate::price::{List, Price, RuleStock, sum};
 use crate::promo_codes::shared::{Amounts, Counter, Terms};
@@ -94,7 +95,7 @@ impl Prices {
     /// Returns what a price uses of a target for which a code was entered.
     pub fn demand(&self, target: &Target, price: &Price) -> Amounts {
         let entered = price.codes.counted().filter(|it| it.target == *target);
-        let mut demand = Amounts::from_iter(entered.map(|it| (Counter::Code { code: it.code.clone() }, 1)));
+        let mut demand: Amounts = collect_map(entered.map(|it| (Counter::Code { code: it.code.clone() }, 1)));
         if let Some(stored) = self.list(price.version).filter(|_| !demand.is_empty())
             && let amount @ 1.. = discount(target, price, &stored.list)
         {

@@ -85,8 +85,7 @@ impl RuleUsage {
     fn is_used_up_by(&self, buyer: Option<Buyer>, max: u32) -> bool {
         let person = buyer.and_then(Buyer::person);
         person.is_none_or(|person| {
-            let counted = self.by_buyer.as_ref();
-            let orders = counted.and_then(|it| it.get(&person)).copied().unwrap_or(0);
+            let orders = self.by_buyer.as_ref().and_then(|it| it.get(&person)).copied().unwrap_or(0);
             orders.saturating_add(self.shared.of_person(person)) >= max
         })
     }
@@ -150,8 +149,7 @@ impl RuleUsage {
 
 /// Returns the sum of discounts.
 pub(super) fn amount(discounts: &[AppliedDiscount]) -> i64 {
-    let amounts = discounts.iter().map(|off| off.amount);
-    amounts.fold(0, i64::saturating_add)
+    discounts.iter().map(|off| off.amount).fold(0, i64::saturating_add)
 }
 
 impl Prices {
@@ -247,10 +245,8 @@ impl Prices {
     /// Returns the discounts and codes that become available again when an order with this price is cancelled.
     pub(super) fn released_on_cancel(&self, price: &Price) -> Price {
         let limits = self.list(price.version).map(|stored| &stored.list.limits);
-        let reopens = |rule: u8| {
-            let limits = limits.and_then(|limits| limits.get(usize::from(rule)));
-            limits.is_none_or(|limits| limits.reopens)
-        };
+        let reopens =
+            |rule: u8| limits.and_then(|limits| limits.get(usize::from(rule))).is_none_or(|limits| limits.reopens);
         let off = price.discounts.iter().filter(|off| reopens(off.rule));
         Price {
             version: price.version,

@@ -4,7 +4,7 @@
 
 use std::sync::Arc;
 
-use super::{ClosedCategories, Picked, Terms, requested_seats, set_sections, split_off};
+use super::{ClosedCategories, Picked, Terms, requested_seats, set_sections, take_front};
 use crate::change::SeatState;
 use crate::hold_request::{HoldLine, PlaceHold};
 use crate::ids::{ChannelId, SeatRef};
@@ -14,7 +14,7 @@ use crate::rejection::Rejection;
 use crate::seating::best_available::SeatFilter;
 use crate::seating::on_sale::BatchAvailability;
 use crate::seating::roles::{Role, SectionRoles};
-use crate::seating::runs::{check_distinct, push_seats, seats_of};
+use crate::seating::runs::{check_distinct, seats_of, to_runs};
 use crate::seating::{LimitUsage, SaleContext, Seating};
 
 /// The maximum number of seat runs in one hold, chosen so that they fit in a response.
@@ -62,8 +62,8 @@ impl Seating {
         if self.holds.contains(params.hold.0) {
             return Err(Rejection::HoldIdInUse);
         }
-        let is_add_on = |section| (self.roles.as_ref()).is_some_and(|roles| roles.is_add_on(section));
-        let seats = (params.lines.iter()).fold(requested_seats(params)?, |seats, line| match *line {
+        let is_add_on = |section| self.roles.as_ref().is_some_and(|roles| roles.is_add_on(section));
+        let seats = params.lines.iter().fold(requested_seats(params)?, |seats, line| match *line {
             HoldLine::General { section, quantity } if is_add_on(section) => seats.saturating_sub(quantity.into()),
             _ => seats,
         });
@@ -117,9 +117,7 @@ impl Seating {
             let before = self.scratch.picked.len();
             match *line {
                 HoldLine::Seats { count } => {
-                    let (chosen, rest) = split_off(seats, count);
-                    seats = rest;
-                    heads.extend(self.compose_chosen(chosen, context)?);
+                    heads.extend(self.compose_chosen(take_front(&mut seats, count), context)?);
                 }
                 HoldLine::General { section, quantity } => {
                     let section = self.compose_standing(section, quantity, context)?;
@@ -127,8 +125,7 @@ impl Seating {
                     heads.extend(core::iter::repeat_n(head, quantity.into()));
                 }
                 HoldLine::BestAvailable { quantity, category, section_count, accessible, split } => {
-                    let (requested, rest) = split_off(sections, section_count);
-                    sections = rest;
+                    let requested = take_front(&mut sections, section_count);
                     let filter =
                         SeatFilter { accessible, category, sections: requested, closed: closed.of_line(number) };
                     let runs = self.compose_best(&filter, quantity, split, context)?;
@@ -169,15 +166,13 @@ impl Seating {
             context.on_sale.check(section, context.trip, group.len() as u32)?;
         }
         // Check one leg at a time, so that a rejection's seat positions match those in the request.
-        let places: Vec<Vec<SeatRef>> = (heads.iter()).map(|head| self.ticket_places(*head, context.trip)).collect();
+        let places: Vec<Vec<SeatRef>> = heads.iter().map(|head| self.ticket_places(*head, context.trip)).collect();
         for leg in 0..places.iter().map(Vec::len).max().unwrap_or(0) {
             // A ticket with fewer places repeats its head, which keeps the positions aligned.
             let in_leg = places.iter().filter_map(|all| all.get(leg).or(all.first()));
             self.check_chosen(&in_leg.copied().collect::<Vec<_>>())?;
         }
-        let mut runs = Vec::new();
-        push_seats(&sorted, &mut runs);
-        (self.scratch.picked).extend(context.roles.expand(&runs, context.trip));
+        self.scratch.picked.extend(context.roles.expand(&to_runs(&sorted), context.trip));
         Ok(heads)
     }
 
@@ -226,7 +221,7 @@ impl Seating {
             };
             match found {
                 Ok(heads) => {
-                    (self.scratch.picked).extend(context.roles.expand(&heads, context.trip));
+                    self.scratch.picked.extend(context.roles.expand(&heads, context.trip));
                     return Ok(heads);
                 }
                 Err(found) => _ = rejection.get_or_insert(found),
@@ -286,7 +281,7 @@ impl Seating {
         filter: &SeatFilter<'_>,
         quantity: u16,
     ) -> Result<Vec<SeatRun>, Rejection> {
-        let tables = (filter.sections.iter()).flat_map(|section| match roles.role(*section) {
+        let tables = filter.sections.iter().flat_map(|section| match roles.role(*section) {
             Role::Tables(tables) => tables.as_slice(),
             _ => &[],
         });
@@ -304,7 +299,7 @@ impl Seating {
         }
         let mut held = 0_u32;
         for table in fitting {
-            let all_in = |state| (self.seats).all_in(table.section, table.first, quantity.into(), state);
+            let all_in = |state| self.seats.all_in(table.section, table.first, quantity.into(), state);
             if all_in(SeatState::Free) {
                 return Ok(vec![*table]);
             }
@@ -319,7 +314,7 @@ impl Seating {
 /// Returns the request's trip. If it names no stops, the trip is the single leg that all its sections belong to.
 fn trip_of(roles: &SectionRoles, params: &PlaceHold<'_>) -> Result<Option<Trip>, Rejection> {
     if let Some(stops) = params.options.and_then(|options| options.trip.as_ref()) {
-        let trip = (roles.inventory.line.as_ref()).and_then(|line| line.trip(stops));
+        let trip = roles.inventory.line.as_ref().and_then(|line| line.trip(stops));
         return trip.map(Some).ok_or(Rejection::TripInvalid);
     }
     let standing = params.lines.iter().filter_map(|line| match line {
@@ -338,6 +333,5 @@ fn trip_of(roles: &SectionRoles, params: &PlaceHold<'_>) -> Result<Option<Trip>,
     if legs.any(|leg| leg != from) {
         return Err(Rejection::TripInvalid);
     }
-    let to = from.saturating_add(1);
-    Ok(Some(Trip { from, to }))
+    Ok(Some(Trip { from, to: from.saturating_add(1) }))
 }

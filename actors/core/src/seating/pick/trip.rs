@@ -14,7 +14,7 @@ use crate::rejection::Rejection;
 use crate::seating::Seating;
 use crate::seating::best_available::SeatFilter;
 use crate::seating::roles::{Role, SectionRoles};
-use crate::seating::runs::push_seats;
+use crate::seating::runs::to_runs;
 
 /// The cost of leaving a fragment, which exceeds any fragment's length.
 const FRAGMENT_COST: u32 = STOPS_MAX as u32;
@@ -41,7 +41,7 @@ impl Seating {
         split: bool,
         trip: Trip,
     ) -> Result<Vec<SeatRun>, Rejection> {
-        let coaches = (filter.sections.iter()).map(|head| self.candidates(roles, filter, *head, trip));
+        let coaches = filter.sections.iter().map(|head| self.candidates(roles, filter, *head, trip));
         let coaches: Vec<Vec<Candidate>> = coaches.collect();
         let party = usize::from(quantity).max(1);
         let free = coaches.iter().map(Vec::len).sum::<usize>();
@@ -78,7 +78,7 @@ impl Seating {
             None => None,
         };
         let Some(chosen) = chosen else {
-            let rows = (coaches.iter()).flat_map(|coach| coach.chunk_by(|a, b| is_together(&[*a, *b])));
+            let rows = coaches.iter().flat_map(|coach| coach.chunk_by(|a, b| is_together(&[*a, *b])));
             let longest = rows.map(<[Candidate]>::len).max().unwrap_or(0);
             return Err(Rejection::NotEnoughAdjacent {
                 longest: longest.min(party.saturating_sub(1)) as u16,
@@ -87,9 +87,7 @@ impl Seating {
         };
         let mut seats: Vec<SeatRef> = chosen.iter().map(|it| it.seat).collect();
         seats.sort_unstable();
-        let mut heads = Vec::new();
-        push_seats(&seats, &mut heads);
-        Ok(heads)
+        Ok(to_runs(&seats))
     }
 
     /// Returns one coach's matching seats that are available for the whole trip, in seat order. A coach has one section
@@ -136,7 +134,7 @@ impl Seating {
         let (mut is_full, mut held) = (false, 0);
         for from in trip.from..trip.to {
             let to = from.saturating_add(1);
-            let legs = (filter.sections.iter()).flat_map(|head| roles.sections_of(*head, Some(Trip { from, to })));
+            let legs = filter.sections.iter().flat_map(|head| roles.sections_of(*head, Some(Trip { from, to })));
             let mut sections: Vec<u16> = legs.collect();
             sections.sort_unstable();
             let sections = &sections;

@@ -1,14 +1,23 @@
-//! `PutHall`: saves the next version of an organiser's hall.
+//! `PutHall`: saves the next version of an organiser's hall. If two editors start from the same one, only the first
+//! succeeds.
 
-use std::sync::Arc;
-
-use crate::administration::halls::Hall;
+use super::{CHANGED, Hall, Halls, QUOTA_BYTES, QUOTA_EXCEEDED};
 use crate::command::service::{SeatsResult, no_seats};
-use crate::sale::organiser::Organiser;
 
-impl Organiser {
+impl Halls {
     pub(crate) fn put_hall(&mut self, hall: &Hall) -> SeatsResult {
-        Arc::make_mut(&mut self.halls).save(hall)?;
+        let current = self.by_id.get(&hall.id);
+        if current.is_some_and(|it| it.is_same_save(hall)) {
+            return no_seats();
+        }
+        if hall.version.checked_sub(1) != Some(current.map_or(0, |it| it.version)) {
+            return Err(CHANGED);
+        }
+        let others = self.by_id.values().filter(|it| it.id != hall.id);
+        if others.chain([hall]).map(Hall::counted_bytes).sum::<u64>() > QUOTA_BYTES.into() {
+            return Err(QUOTA_EXCEEDED);
+        }
+        self.insert(hall);
         no_seats()
     }
 }

@@ -51,8 +51,7 @@ impl Sale {
             card_issuer: manifest.card_issuer,
             ..Record::default()
         };
-        let batches = self.after_sale_header().imports.current.iter().flat_map(|it| &it.batches);
-        for item in batches.flat_map(|batch| batch.iter()) {
+        for item in self.after_sale_header().imports.staged_items() {
             match item {
                 Item::Order { order } => {
                     record.orders.push(order.id);

@@ -1,4 +1,4 @@
-//! `Import`: one step of an import. `crate::import` describes the protocol, and `items` what happens to each row.
+//! `Import`: one step of an import. `import` describes the protocol, and `items` what happens to each row.
 
 mod items;
 
@@ -11,7 +11,6 @@ use onsale_core::rejection::Rejection;
 use crate::administration::import::{Import, Item, Step};
 use crate::command::service::{SeatsResult, check_len, no_seats};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 const BATCHES_MAX: usize = 20_000;
 /// The most batches that one command applies, so that buyers' commands are not delayed.
@@ -56,9 +55,7 @@ impl Sale {
 
     fn begin_import(&mut self, id: u128, event: SaleId, home: SaleId) -> Result<(), Rejection> {
         self.check_no_import()?;
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
 
         self.changing = true;
         self.after_sale.header.imports.current =

@@ -63,8 +63,7 @@ impl Part for Manifest {
     }
 
     fn orders(&self, _plan: &Plan) -> Vec<(SaleId, OrderId)> {
-        let parts = self.parts.iter();
-        parts.flat_map(|part| part.orders.iter().map(|order| (part.event, *order))).collect()
+        self.parts.iter().flat_map(|part| part.orders.iter().map(|order| (part.event, *order))).collect()
     }
 
     /// Staging has reserved everything, and the transaction's record keeps the rows from expiring.
@@ -96,10 +95,6 @@ impl Part for Manifest {
 
     /// Buyers may already have the tickets of the other events.
     fn is_reversed_by(&self, _reason: Rejection) -> bool {
-        false
-    }
-
-    fn undo(&self, _sale: &mut Sale, _cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         false
     }
 }

@@ -17,7 +17,6 @@ use crate::command::work::{Context, Part};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::season_part::SeasonStatus;
 use crate::protocol::{Plan, Refusal, Status};
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::OrderMoney;
 
@@ -87,10 +86,6 @@ impl Part for Undo {
     fn is_reversed_by(&self, _reason: Rejection) -> bool {
         false
     }
-
-    fn undo(&self, _sale: &mut Sale, _cx: &mut Context<'_>, _refusal: Refusal) -> bool {
-        false
-    }
 }
 
 impl Sale {
@@ -102,14 +97,12 @@ impl Sale {
     }
 
     pub fn issued_vouchers(&self) -> Vec<u128> {
-        let keys = self.after_sale.vouchers.entries().map(|(key, _)| key);
-        keys.filter(|key| self.is_voucher_issued(*key)).collect()
+        self.after_sale.vouchers.entries().map(|(key, _)| key).filter(|key| self.is_voucher_issued(*key)).collect()
     }
 
     /// Returns the orders that keep an import from being undone.
     pub fn used_orders_of_import(&self, id: u128) -> impl Iterator<Item = OrderId> {
-        let orders = self.live_import(id).into_iter().flat_map(|it| &it.orders);
-        orders.copied().filter(|order| self.is_used(*order))
+        self.live_import(id).into_iter().flat_map(|it| &it.orders).copied().filter(|order| self.is_used(*order))
     }
 
     /// Returns the latest status of an attempt to undo an import, and whether this event has finished with it.
@@ -125,8 +118,7 @@ impl Sale {
         self.check_no_import()?;
         // Only the organiser knows a gift card's balance, so the caller asks it first.
         let record = self.live_import(id).filter(|it| it.card_issuer.is_none());
-        let mut vouchers = record.into_iter().flat_map(|it| &it.vouchers);
-        if vouchers.any(|(key, amount)| self.voucher(*key) != Some(*amount))
+        if record.into_iter().flat_map(|it| &it.vouchers).any(|(key, amount)| self.voucher(*key) != Some(*amount))
             || self.used_orders_of_import(id).next().is_some()
         {
             return Err(Rejection::TicketUsed);
@@ -184,7 +176,7 @@ impl Sale {
             // A refund by staff or an offline scan has arrived since the vote. It stays on record.
             let _already_ended = self.void_tickets(order, &[], changes);
         } else if self.is_imported(order)
-            && let Ok(removal) = self.check_removal(order, &[], Repricing::Keep)
+            && let Ok(removal) = self.check_full_removal(order)
         {
             for ticket in &removal.tickets {
                 if self.ticket_record(ticket.number).is_some() {

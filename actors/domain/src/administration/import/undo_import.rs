@@ -21,8 +21,7 @@ impl Sale {
         deleted: &[SaleId],
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        let record = self.import_record(id).filter(|it| it.events.contains(&event));
-        let record = record.ok_or(Rejection::UnknownOrder)?;
+        let record = self.import_record(id).filter(|it| it.events.contains(&event)).ok_or(Rejection::UnknownOrder)?;
         if self.imports_being_undone().any(|it| it.id == id) {
             return no_seats();
         }

@@ -19,7 +19,7 @@ use crate::orders::outbox::{OutboxTopic, SlowPaymentStage};
 use crate::orders::tickets::Filter;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, Reversal, ReversalReason};
+use crate::sale::after_sale::{Reversal, ReversalReason};
 
 /// What `SetSectionStatus` would affect.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -53,9 +53,9 @@ impl Sale {
         let mut affected = BTreeMap::<OrderId, (usize, Vec<u16>)>::new();
         for order in orders {
             let row = match is_cancelled.then(|| self.plan_refund(order, &filter)).flatten() {
-                Some(Removal { tickets, .. }) => {
-                    lost.extend(tickets.iter().map(|it| it.number));
-                    (tickets.len(), tickets.iter().map(|it| it.number.place).collect())
+                Some(removal) => {
+                    lost.extend(removal.tickets.iter().map(|it| it.number));
+                    (removal.tickets.len(), removal.places())
                 }
                 None => (self.split_tickets(order, &filter).0.len(), Vec::new()),
             };
@@ -90,8 +90,7 @@ impl Sale {
 
     /// Returns the cancelled days of a pass that is still valid.
     pub fn cancelled_days(&self, pass: u16) -> impl Iterator<Item = u16> {
-        let passes = self.inventory().passes.iter();
-        let kept = passes.filter(move |it| it.section == pass && !self.cancelled()(pass));
+        let kept = self.inventory().passes.iter().filter(move |it| it.section == pass && !self.cancelled()(pass));
         kept.flat_map(|it| it.includes.iter().copied()).filter(|day| self.cancelled()(*day))
     }
 
@@ -113,8 +112,7 @@ impl Sale {
     fn notify_cancelled_gifts(&mut self, order: OrderId, tickets: &[Ticket]) {
         for ticket in tickets {
             if self.recipient(ticket.number).is_some() {
-                let place = ticket.number.place;
-                self.notify(order, OutboxTopic::GiftCancelled { place });
+                self.notify(order, OutboxTopic::GiftCancelled { place: ticket.number.place });
             }
         }
     }
@@ -142,8 +140,7 @@ impl Sale {
 
     /// Returns an order's tickets in the sections, and its other tickets.
     fn split_tickets(&self, order: OrderId, filter: Filter<'_>) -> (Vec<Ticket>, Vec<Ticket>) {
-        let tickets = self.tickets(order).unwrap_or_default().into_iter();
-        tickets.partition(|it| self.is_ticket_in(it, filter))
+        self.tickets(order).unwrap_or_default().into_iter().partition(|it| self.is_ticket_in(it, filter))
     }
 
     /// Plans the full refund of an order's tickets in the sections, with the add-ons that need them.
@@ -211,7 +208,7 @@ impl Sale {
         for order in Vec::from_iter(self.due_section_refunds().take(max as usize)) {
             self.plan_mut().to_refund.remove(&order);
             // The cancellation of the whole event refunds every order itself.
-            if self.after_sale_header().status == EventStatus::Cancelled {
+            if self.is_event_cancelled() {
                 continue;
             }
             self.force_lease_end(order, changes);
@@ -229,7 +226,7 @@ impl Sale {
     }
 
     pub(crate) fn check_cancelled_sections(&self, claim: &mut InvariantReporter<'_>) {
-        if self.has_cancelled_sections && self.after_sale_header().status != EventStatus::Cancelled {
+        if self.has_cancelled_sections && !self.is_event_cancelled() {
             let (mut orders, _) = self.owners_in(&self.cancelled());
             orders.retain(|order| !self.extensions.plan.to_refund.contains(order));
             claim("tickets of cancelled sections await a refund", orders.is_empty(), format!("{orders:?}"));

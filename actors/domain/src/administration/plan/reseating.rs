@@ -5,7 +5,6 @@
 //! meaning: changing them needs a new `Feature`.
 
 mod apply;
-mod difference;
 mod hall;
 mod propose;
 
@@ -130,11 +129,9 @@ impl Sale {
             runs.any(|run| new.leaving.contains(&run.section))
         };
         let is_stuck = |seats: &SeatRuns| {
-            let sections = seats.as_slice().iter().map(|run| run.section);
-            sections.filter(|it| new.leaving.contains(it)).find_map(|section| {
+            seats.as_slice().iter().map(|run| run.section).filter(|it| new.leaving.contains(it)).find_map(|section| {
                 let is_cancelled = self.section_status(section) == SectionStatus::Cancelled;
-                let composed = hall.is_composed(section).then_some(Obstacle::Incomplete);
-                composed.or(is_cancelled.then_some(Obstacle::Busy))
+                hall.is_composed(section).then_some(Obstacle::Incomplete).or(is_cancelled.then_some(Obstacle::Busy))
             })
         };
         let ticket = |number, from: SeatRef, bought, priced_ms| MovedTicket {

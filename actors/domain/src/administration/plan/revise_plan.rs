@@ -17,7 +17,6 @@ use crate::administration::plan::{Conflicts, PlanRevision};
 use crate::command::service::{SeatsResult, no_seats};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     /// Returns the orders and holds because of which `RevisePlan` would be refused.
@@ -66,7 +65,8 @@ impl Sale {
         let policy = revision.policy.as_ref().map_or(self.policy(), |it| &it.policy);
         let parties = self.plan_move(revision)?;
         let seating = self.seating.refit(
-            (&revision.venue, &policy.inventory),
+            &revision.venue,
+            &policy.inventory,
             retired,
             &revision.blocked,
             &self.places_after_move(&parties),
@@ -76,9 +76,7 @@ impl Sale {
 
     /// Checks that the revision is based on the current state, and that the prices and the policy will be accepted.
     fn check_revised_terms(&self, revision: &PlanRevision) -> Result<(), Rejection> {
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         self.check_no_import()?;
         let (prices, policy) = (revision.prices.as_ref(), revision.policy.as_ref());
         let (version, current) = self.price_list().unzip();
@@ -167,7 +165,6 @@ impl Sale {
     /// Returns the category of each held or sold place.
     fn categories_in_use(&self) -> BTreeMap<SeatRef, u16> {
         let taken = self.seating.owners().filter(|(.., state)| *state != SeatState::Free);
-        let places = taken.flat_map(|(_, places, _)| self.places_of(places));
-        places.map(|place| (place, self.category(place))).collect()
+        taken.flat_map(|(_, places, _)| self.places_of(places)).map(|place| (place, self.category(place))).collect()
     }
 }

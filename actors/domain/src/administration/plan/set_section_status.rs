@@ -10,7 +10,6 @@ use onsale_core::rejection::Rejection;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn set_section_status(
@@ -48,9 +47,7 @@ impl Sale {
         keeps_passes: bool,
     ) -> Result<BTreeMap<u16, SectionStatus>, Rejection> {
         use SectionStatus::{Cancelled, Closed, Retired};
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         if status == Retired {
             return Err(Rejection::RulesInvalid);
         }

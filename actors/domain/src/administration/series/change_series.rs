@@ -7,7 +7,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 
 use crate::administration::series::inbox::ReceivedEdit;
-use crate::administration::series::{EDITS_MAX, Edit, EditRecord, Series, SeriesChange, SeriesDetails};
+use crate::administration::series::{EDITS_MAX, Edit, EditRecord, Sending, Series, SeriesChange, SeriesDetails};
 use crate::command::service::{SeatsResult, check_len, no_seats};
 use crate::protocol::DIRECTORY;
 use crate::sale::Sale;
@@ -63,7 +63,7 @@ impl Sale {
             let sent_version = if old.dates.contains(date) { old.details.version } else { 0 };
             let edit = change.selected.contains(date).then_some(&sent);
             if edit.is_some() || new.details.version > sent_version {
-                self.send_series_update(*date, &new.details, edit, false);
+                self.send_series_update(*date, &new.details, edit, Sending::First);
             }
         }
         no_seats()

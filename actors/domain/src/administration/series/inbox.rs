@@ -120,15 +120,13 @@ impl Sale {
                 inherited.received.push(ReceivedEdit { edit, selected });
                 inherited.received.drain(..inherited.received.len().saturating_sub(RECEIVED_MAX));
             }
-            let details = Arc::clone(&inherited.details);
-            inbox.updates.push_back(SeriesUpdate { organiser, details, since, edit });
+            inbox.updates.push_back(SeriesUpdate { organiser, details: Arc::clone(&inherited.details), since, edit });
         }
         // The organiser may still wait for a report. An edit that is queued will send its own.
         if let Some(Edit { id, .. }) = skipped
             && !inbox.updates.iter().flat_map(|it| &it.edit).any(|it| it.id == id)
         {
-            let report = Vec::new();
-            self.send(organiser, Message::SeriesReport { id, report });
+            self.send(organiser, Message::SeriesReport { id, report: Vec::new() });
         }
     }
 

@@ -8,10 +8,11 @@ use onsale_core::product::ProductKind;
 use onsale_core::stored;
 use onsale_core::ticket::TicketNumber;
 
+use crate::event::PriceWithList;
 use crate::event::sections::SectionStatus;
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ReversalReason};
+use crate::sale::after_sale::ReversalReason;
 
 /// The conditions that one ticket must meet. The default matches all.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -63,6 +64,18 @@ struct Held {
     ticket_type: String,
 }
 
+impl Held {
+    /// Pairs the section of each ticket with the type that its price has.
+    fn list(sections: impl Iterator<Item = u16>, priced: Option<&PriceWithList>) -> Vec<Held> {
+        let type_at = |index: usize| {
+            let kind = priced?.price.tickets.get(index)?.kind;
+            Some(priced?.price_list.list.types.get(usize::from(kind))?.id.clone())
+        };
+        let held = |(index, section)| Held { section, ticket_type: type_at(index).unwrap_or_default() };
+        sections.enumerate().map(held).collect()
+    }
+}
+
 impl Sale {
     /// Returns those of the contacts who now hold a matching ticket, or did until the event or the filter's section
     /// was cancelled.
@@ -98,13 +111,13 @@ impl Sale {
         Holders {
             destinations: (policy.is_silent || !policy.destinations.is_empty()).then(|| policy.destinations.clone()),
             found: numbers.iter().filter_map(holder).collect(),
-            state: (self.event_starts_ms(), self.after_sale_header().status == EventStatus::Cancelled),
+            state: (self.event_starts_ms(), self.is_event_cancelled()),
         }
     }
 
     /// Returns how long before a start its reminder is sent, if the event sends any.
     pub fn event_reminder_ms(&self) -> Option<u64> {
-        self.options().reminder_ms.filter(|_| self.after_sale_header().status != EventStatus::Cancelled)
+        self.options().reminder_ms.filter(|_| !self.is_event_cancelled())
     }
 
     /// Returns the times at which tickets may start, and whose reminder is due.
@@ -130,9 +143,7 @@ impl Sale {
         let (mut tickets, mut refunded) = (Vec::new(), Vec::new());
         match entry.origin {
             Origin::Order { order } => {
-                // Orders from exchanges share the contact.
-                let mut orders = self.exchange_family(order);
-                orders.retain(|it| self.buyer_contact(*it) == Some(number));
+                let orders = Vec::from_iter(self.orders_with_contact(order, number));
                 refunded.extend(orders.iter().filter_map(|it| self.lost_by_cancellation(*it)).flatten());
                 tickets.extend(orders.into_iter().flat_map(|it| self.tickets(it).unwrap_or_default()));
                 // Only the giver can pass a message on to a recipient without an address.
@@ -150,16 +161,8 @@ impl Sale {
                     return None;
                 }
                 let (priced, places) = (self.price_of_hold(hold.id), self.primary_places(&hold.seats));
-                let type_at = |index: usize| {
-                    let priced = priced.as_ref()?;
-                    let kind = priced.price.tickets.get(index)?.kind;
-                    Some(priced.price_list.list.types.get(usize::from(kind))?.id.clone())
-                };
                 let sections = places.as_slice().iter().flat_map(|run| (0..run.count).map(move |_| run.section));
-                let held = sections
-                    .enumerate()
-                    .map(|(index, section)| Held { section, ticket_type: type_at(index).unwrap_or_default() });
-                return Some(held.collect());
+                return Some(Held::list(sections, priced.as_ref()).into_iter().collect());
             }
             _ => {}
         }
@@ -173,11 +176,7 @@ impl Sale {
     fn lost_sections(&self, number: u32, entry: &VaultEntry) -> BTreeSet<u16> {
         let mut orders = Vec::new();
         match entry.origin {
-            Origin::Order { order } => {
-                orders.extend(
-                    self.exchange_family(order).into_iter().filter(|it| self.buyer_contact(*it) == Some(number)),
-                );
-            }
+            Origin::Order { order } => orders.extend(self.orders_with_contact(order, number)),
             Origin::Recipient { order, place, .. } => {
                 let is_gone = self.tickets(order).unwrap_or_default().iter().all(|it| it.number.place != place);
                 let ticket = self.orders.get(order).map(|it| TicketNumber { order: it.sold.index(), place });
@@ -193,7 +192,7 @@ impl Sale {
 
     /// Returns the last tickets of an order in a cancelled event, unless the buyer returned, exchanged or resold them.
     fn lost_by_cancellation(&self, order: OrderId) -> Option<Vec<(TicketNumber, Held)>> {
-        if self.after_sale_header().status != EventStatus::Cancelled || self.is_paid(order) {
+        if !self.is_event_cancelled() || self.is_paid(order) {
             return None;
         }
         let last = self.reversals(order).iter().rfind(|it| it.tickets > 0)?;
@@ -202,20 +201,11 @@ impl Sale {
         }
         let (number, record) = (self.orders.get(order)?.sold.index(), self.after_sale_record(order)?);
         let (priced, moved) = (self.listed_price_of_order(order), self.moved_ticket_numbers(order));
-        let type_at = |index: usize| {
-            let priced = priced.as_ref()?;
-            let kind = priced.price.tickets.get(index)?.kind;
-            Some(priced.price_list.list.types.get(usize::from(kind))?.id.clone())
-        };
         let numbers = (0..=u16::MAX)
             .map_while(|at| moved.map_or(Some(at), |all| all.get(usize::from(at)).copied()))
             .filter(|place| !record.gone.contains(place))
             .map(|place| TicketNumber { order: number, place });
-        let held = last
-            .seats
-            .iter()
-            .enumerate()
-            .map(|(index, seat)| Held { section: seat.0, ticket_type: type_at(index).unwrap_or_default() });
+        let held = Held::list(last.seats.iter().map(|seat| seat.0), priced.as_ref());
         Some(numbers.zip(held).collect())
     }
 

@@ -46,11 +46,6 @@ impl Sale {
         let is_by_order = keeps_selling && self.has(Feature::RetentionByOrder);
         Retention { sale: self, is_by_order, earliest_ms: if is_by_order { start_ms } else { latest_ms }, latest_ms }
     }
-
-    /// Returns the last time from which any retention counts.
-    pub fn retention_starts_ms(&self, starts_at_ms: u64) -> u64 {
-        self.retention(starts_at_ms).latest_ms
-    }
 }
 
 impl Retention<'_> {

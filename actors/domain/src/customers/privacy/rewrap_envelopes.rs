@@ -43,9 +43,7 @@ impl Sale {
                 count(holder.as_ref());
             }
         }
-        let import = &self.after_sale_header().imports.current;
-        let batches = import.iter().flat_map(|import| &import.batches);
-        for item in batches.flat_map(|batch| batch.iter()) {
+        for item in self.after_sale_header().imports.staged_items() {
             match item {
                 Item::Order { order } => count(order.contact.as_ref()),
                 Item::Holder { holder, .. } => count(Some(holder)),

@@ -61,10 +61,8 @@ impl Sale {
         }
         let schedule = self.after_sale_header().schedule;
         let ends_ms = schedule.and_then(|it| it.explicit_end_ms());
-        ends_ms.is_some_and(|ends_ms| {
-            let mut rules = policy.entry.rules.iter();
-            !rules.any(|rule| self.admits_between(rule, starts_ms, ends_ms))
-        })
+        ends_ms
+            .is_some_and(|ends_ms| !policy.entry.rules.iter().any(|rule| self.admits_between(rule, starts_ms, ends_ms)))
     }
 
     /// Returns whether a rule's start and weekdays allow entry in a period.
@@ -133,8 +131,7 @@ impl Sale {
         let is_usable = |rule: &EntryRule| admits_until_its_end(rule) && self.policy().entry.admits_from(rule, 0);
         let has_gaps = !self.tickets_without_rule(is_usable).is_empty();
         // A retired section needs no check, because it has no places.
-        let mut statuses = self.extensions.plan.statuses.values();
-        let has_closed = statuses.any(|it| *it != SectionStatus::Retired);
+        let has_closed = self.extensions.plan.statuses.values().any(|it| *it != SectionStatus::Retired);
         self.after_sale.timetable.has_gaps = has_gaps || has_closed;
     }
 
@@ -152,9 +149,6 @@ impl Sale {
 fn categories_of(plan: &SectionPlan) -> BTreeSet<u16> {
     match plan {
         SectionPlan::General { category, .. } => BTreeSet::from([*category]),
-        SectionPlan::Seated { rows, .. } => {
-            let seats = rows.iter().flat_map(|row| &row.seats);
-            seats.map(|seat| seat.category).collect()
-        }
+        SectionPlan::Seated { rows, .. } => rows.iter().flat_map(|row| &row.seats).map(|seat| seat.category).collect(),
     }
 }

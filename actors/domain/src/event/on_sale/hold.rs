@@ -11,27 +11,11 @@ use onsale_core::rejection::Rejection;
 use super::SaleAction;
 use crate::sale::Sale;
 
-fn tickets_in(line: &HoldLine) -> usize {
-    match *line {
-        HoldLine::Seats { count } => count.into(),
-        HoldLine::BestAvailable { quantity, .. } | HoldLine::General { quantity, .. } => quantity.into(),
-    }
-}
-
 impl Sale {
     /// Rejects explicitly requested places that no gate would admit. Otherwise calls `decide` with a request whose
     /// best-available lines exclude such sections.
     #[inline(never)]
     pub(crate) fn with_open_entry<T>(
-        &mut self,
-        params: &PlaceHold<'_>,
-        now_ms: u64,
-        decide: impl FnOnce(&mut Sale, &PlaceHold<'_>) -> Result<T, Rejection>,
-    ) -> Result<T, Rejection> {
-        self.with_open_entry_for(SaleAction::Purchase, params, now_ms, decide)
-    }
-
-    pub(crate) fn with_open_entry_for<T>(
         &mut self,
         action: SaleAction,
         params: &PlaceHold<'_>,
@@ -55,7 +39,7 @@ impl Sale {
         let (mut lines, mut sections) = (params.lines.to_vec(), Vec::new());
         let (mut kinds, mut seats, mut remaining_sections) = (kinds.into_iter(), params.seats.iter(), params.sections);
         for line in &mut lines {
-            let mut line_kinds: Vec<&str> = kinds.by_ref().take(tickets_in(line)).collect();
+            let mut line_kinds: Vec<&str> = kinds.by_ref().take(line.tickets().into()).collect();
             // An event without prices has no ticket types, so only the section is checked.
             if line_kinds.is_empty() {
                 line_kinds.push("");
@@ -91,7 +75,7 @@ impl Sale {
             return Some(Vec::new());
         };
         let list = &prices.list(prices.version())?.list;
-        let line_sizes = params.lines.iter().map(tickets_in);
+        let line_sizes = params.lines.iter().map(|line| usize::from(line.tickets()));
         let tickets = line_sizes.fold(0, usize::saturating_add);
         if tickets > TICKETS_MAX {
             return None;

@@ -40,8 +40,7 @@ impl Sale {
     pub fn sale_closes_ms(&self) -> Option<u64> {
         let gates_ms = self.after_sale.timetable.gates_close_ms();
         // Before this feature, sales continued after the gates had closed.
-        let gates_ms = gates_ms.filter(|_| self.has(Feature::SalesGuard));
-        gates_ms.into_iter().chain(self.scheduled_close_ms()).min()
+        gates_ms.filter(|_| self.has(Feature::SalesGuard)).into_iter().chain(self.scheduled_close_ms()).min()
     }
 
     /// Returns the time from which only the counter sells. That is soon after the start if the event's end is only
@@ -125,7 +124,7 @@ impl Sale {
 
     /// Returns the time from which deadlines count back: the section's slot, or else the event's last known start, or 0.
     pub fn section_starts_ms(&self, section: u16) -> u64 {
-        match self.after_sale.timetable.slot(section) {
+        match self.slot(section) {
             Some(slot) => slot.starts_ms,
             None => self.event_starts_ms().unwrap_or(self.policy().starts_at_ms),
         }

@@ -7,14 +7,13 @@
 use std::collections::BTreeMap;
 
 use onsale_core::ids::{ChannelId, HoldId, OrderId, PartnerId};
-use onsale_core::price::{Price, prorate, sum};
+use onsale_core::price::{Price, sum};
 use onsale_core::promo_codes::Target;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
 use crate::returns::removal::Repricing;
 use crate::sale::Sale;
-use crate::sale::after_sale::Fund;
 
 /// What the old tickets contribute to the cost of the new ones.
 #[derive(Clone, Debug, PartialEq, Eq)]
@@ -43,16 +42,12 @@ impl Sale {
     pub fn exchange_basis(&self, order: OrderId, places: &[u16]) -> Result<Basis, Rejection> {
         let old = self.check_removal(order, places, Repricing::Keep)?;
         let price = self.price_of_returned(&old).unwrap_or_default().price;
-        // The tickets' part of the goodwill refunds is proportional to their part of the funds.
-        let (all, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
-        let goodwill = all.saturating_sub(prorate(all, funds.saturating_sub(old.worth), funds));
-        let goodwill = goodwill.min(price.total.saturating_sub(old.worth)).max(0);
         let mut discounts = self.shared_discounts(&price);
         discounts.retain(|(_, amount)| *amount > 0);
         Ok(Basis {
             channel: old.order.channel,
             worth: old.worth,
-            goodwill: self.round_down_to_step(order, goodwill),
+            goodwill: self.goodwill_share(&old, price.total),
             discounts,
             waives_fees: price.tickets.iter().any(|it| it.marks.waives_fees),
             waives_order_fee: price.tickets.iter().any(|it| it.marks.waives_order_fee),

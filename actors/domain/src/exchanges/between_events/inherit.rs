@@ -53,15 +53,13 @@ impl Sale {
         let (order, tickets) = (old.order.id, || old.tickets.iter());
         let mut returns = self.return_policy(order).returns.clone();
         // Without tiers, refunds end with the event. Moving tickets after that must not revive them.
-        let mut ends_ms = tickets().filter_map(|it| self.ticket_ends_ms(it));
-        if ends_ms.any(|end_ms| end_ms <= at_ms) {
+        if tickets().filter_map(|it| self.ticket_ends_ms(it)).any(|end_ms| end_ms <= at_ms) {
             returns = Some(ReturnPolicy::default());
         }
         let first = (exchange.old_event, self.first_order(order));
         let starts_ms = tickets().map(|it| self.ticket_starts_ms(it)).min();
         let referral = self.after_sale_record(order).map(|it| it.referral.clone());
-        let earlier = self.purchase(first.1).into_iter();
-        let earlier = earlier.flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
+        let earlier = self.purchase(first.1).into_iter().flat_map(|it| it.parent.iter().chain(&it.earlier).copied());
         let ancestors = (first.1 != order).then_some(first).into_iter().chain(earlier);
         Ok(Inheritance {
             purchase: self.purchase_id(order).unwrap_or(first),
@@ -96,8 +94,7 @@ impl Sale {
     }
 
     pub(super) fn credits(&self, old: &Removal, credit: i64) -> Vec<(SourceKind, i64)> {
-        let funds = self.credited_funds(old, credit).into_iter();
-        Vec::from_iter(funds.map(|it| (self.source_kind(it.source), it.amount)))
+        Vec::from_iter(self.credited_funds(old, credit).into_iter().map(|it| (self.source_kind(it.source), it.amount)))
     }
 
     /// Records the inherited terms of a new order, before it is posted.

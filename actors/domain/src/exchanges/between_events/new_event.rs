@@ -10,14 +10,16 @@ use onsale_core::outcome::SeatRuns;
 use onsale_core::price::Price;
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
+use onsale_core::ticket::Ticket;
 
 use super::{Cart, Exchange, ExchangeWork};
-use crate::exchanges::TradeIn;
+use crate::exchanges::{TradeIn, check_even};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::till::Purpose;
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
+use crate::tickets::TicketDetails;
 
 impl Sale {
     pub(crate) fn check_exchange_cart(&self, exchange: &Exchange) -> Result<(CheckedHold, NewOrder), Rejection> {
@@ -28,11 +30,7 @@ impl Sale {
         self.orders.check_no_open_payment(hold)?;
         self.check_unclaimed(order)?;
         let new = self.check_exchange_order(exchange)?;
-        let given = exchange.ticket_types.len() as u32;
-        let taken = self.seating.tickets_in(&held.hold().seats);
-        if given != taken {
-            return Err(Rejection::ExchangeUneven { given, taken });
-        }
+        check_even(exchange.ticket_types.len() as u32, self.seating.tickets_in(&held.hold().seats))?;
         if price.currency != self.currency() {
             return Err(Rejection::AnotherCurrency);
         }
@@ -87,8 +85,7 @@ impl Sale {
         let (held, _) = self.check_exchange_cart(&work.exchange)?;
         let cost = self.cost_of_cart(work.exchange.hold, &work.inheritance.basis);
         if cost.payable != work.exchange.trade_in.total {
-            let most = cost.payable.unsigned_abs();
-            return Err(Rejection::AmountNotAllowed { most });
+            return Err(Rejection::AmountNotAllowed { most: cost.payable.unsigned_abs() });
         }
         // A failed group purchase is refunded in full, which would bypass the refund tiers.
         if cost.price.is_some_and(|price| self.needs_group(&price)) {
@@ -149,8 +146,7 @@ impl Sale {
         let holders = (0..=u16::MAX).map(|place| person(Some(place)));
         let holders = Vec::from_iter(exchange.ticket_types.iter().cloned().zip(holders));
         self.sell_for_credit(work, held, new, changes)?;
-        let answers = (0..=u16::MAX).skip(holders.len());
-        let answers = answers.take(holders.len().saturating_add(1));
+        let answers = (0..=u16::MAX).skip(holders.len()).take(holders.len().saturating_add(1));
         let answers = Vec::from_iter(answers.map(|place| person(Some(place))));
         self.inherit_answers(order, &exchange.ticket_types, &answers);
         self.copy_personal_data(work.inheritance.seller, order, &holders, person(None).as_ref());
@@ -233,7 +229,7 @@ impl Sale {
         let held = self.adopt_cart(work, held)?;
         let charge = self.charge_of(FundSource::Payment { order });
         let reference = charge.map_or(&exchange.payment, |it| &it.reference).clone();
-        self.place_order(held, (order, new), &reference, changes);
+        self.place_order(held, order, new, &reference, changes);
         self.take_reservation_contact(exchange.hold);
 
         let mut funds = self.borrow(own, old, &work.inheritance.credits);
@@ -284,11 +280,12 @@ impl Sale {
     ) {
         let mut tickets = self.tickets(order).unwrap_or_default();
         for (kind, holder) in holders.iter().take(tickets.len()) {
-            let has_same_type = |it: &onsale_core::ticket::Ticket| self.ticket_class(it).kind == kind;
+            let has_same_type = |it: &Ticket| self.ticket_class(it).kind == kind;
             let at = tickets.iter().position(has_same_type);
             let place = tickets.remove(at.unwrap_or(0)).number.place;
             if holder.is_some() {
-                let _refusal = self.describe_ticket((partner, true), (order, place), holder.as_ref(), None);
+                let details = TicketDetails { holder: holder.as_ref(), medium: None, by_staff: true };
+                let _refusal = self.describe_ticket(partner, order, place, details);
             }
         }
         let _refusal = self.describe_order(partner, order, contact, &String::new());

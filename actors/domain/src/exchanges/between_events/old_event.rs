@@ -4,16 +4,16 @@ use std::sync::Arc;
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
-use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
 use super::{Exchange, ExchangeWork};
+use crate::command::service::SeatsResult;
 use crate::exchanges::{CounterQuote, RebookDecision, TradeIn};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::outbox::OutboxTopic;
 use crate::orders::till::Purpose;
 use crate::orders::vault::{Envelope, Origin};
-use crate::protocol::Transaction;
+use crate::protocol::{Status, Transaction};
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
@@ -22,12 +22,13 @@ impl Sale {
     /// Quotes an exchange for tickets of another event, which cost `total`.
     pub fn quote_trade_in(
         &self,
-        tickets: (OrderId, &[u16]),
+        order: OrderId,
+        places: &[u16],
         total: i64,
         is_overridden: bool,
         now_ms: u64,
     ) -> Result<CounterQuote, Rejection> {
-        let old = self.check_trade_in(tickets, total, is_overridden, now_ms.max(self.now_ms))?;
+        let old = self.check_trade_in(order, places, total, is_overridden, now_ms.max(self.now_ms))?;
         Ok(self.counter_quote(&old, total))
     }
 
@@ -40,8 +41,7 @@ impl Sale {
     /// Returns the latest transaction that exchanges tickets of `order` for `new_order`.
     pub fn exchange_transaction(&self, order: OrderId, new_order: OrderId) -> Option<&Transaction> {
         let protocol = self.protocol();
-        let records = protocol.closed.values().chain(protocol.open.values());
-        records.rev().find(|record| {
+        protocol.closed.values().chain(protocol.open.values()).rev().find(|record| {
             let trade_in = record.exchange().map(|it| &it.exchange.trade_in);
             record.is_coordinator() && trade_in.is_some_and(|it| (it.order, it.new_order) == (order, new_order))
         })
@@ -54,7 +54,7 @@ impl Sale {
 
     /// Plans the removal of the tickets under the terms of `at_ms`, if they are still worth what the clerk quoted.
     pub(crate) fn check_quoted_trade_in(&self, cmd: &TradeIn, at_ms: u64) -> Result<Removal, Rejection> {
-        let old = self.check_trade_in((cmd.order, &cmd.places), cmd.total, cmd.is_overridden, at_ms)?;
+        let old = self.check_trade_in(cmd.order, &cmd.places, cmd.total, cmd.is_overridden, at_ms)?;
         let quote = self.counter_quote(&old, cmd.total);
         if (quote.credit, quote.refund) != (cmd.credit, cmd.refund) {
             return Err(Rejection::AmountNotAllowed { most: quote.credit.unsigned_abs() });
@@ -67,8 +67,7 @@ impl Sale {
         let cmd = &work.exchange.trade_in;
         let old = self.check_quoted_trade_in(cmd, work.at_ms)?;
         if self.credits(&old, cmd.credit) != work.inheritance.credits {
-            let most = cmd.credit.unsigned_abs();
-            return Err(Rejection::AmountNotAllowed { most });
+            return Err(Rejection::AmountNotAllowed { most: cmd.credit.unsigned_abs() });
         }
         Ok(old)
     }
@@ -109,7 +108,7 @@ impl Sale {
         &mut self,
         cmd: &TradeIn,
         note: Option<&Arc<Envelope>>,
-        take_back: impl FnOnce(&mut Sale) -> Result<SeatRuns, Rejection>,
+        take_back: impl FnOnce(&mut Sale) -> SeatsResult,
     ) -> Result<(), Rejection> {
         // The trade-in appends a reversal, the record of the returned tickets, at this index.
         let index = self.reversals(cmd.order).len();
@@ -140,7 +139,9 @@ impl Sale {
 
     /// Returns the vault's numbers of the notes that wait for an exchange of this order.
     pub(crate) fn exchange_notes(&self, order: OrderId) -> impl Iterator<Item = u32> {
-        self.prepared_exchanges(true)
+        let open = self.protocol().open.values();
+        open.filter(|it| it.status == Status::Prepared && it.is_coordinator())
+            .filter_map(Transaction::exchange)
             .filter(move |work| work.exchange.trade_in.order == order)
             .filter_map(|work| self.waiting_note(work))
     }

@@ -41,7 +41,8 @@ impl ExchangeWork {
 
 impl Sale {
     /// Starts a watch, and another on the order before if this one is missing.
-    pub(crate) fn watch_orphan(&mut self, (id, depth): WatchId, plan: Arc<Plan>) {
+    pub(crate) fn watch_orphan(&mut self, id: WatchId, plan: Arc<Plan>) {
+        let (transaction, depth) = id;
         let step = |depth| plan.exchange()?.step(depth);
         let Some([own @ (event, order), _]) = step(depth) else {
             return;
@@ -51,8 +52,8 @@ impl Sale {
             .transactions()
             .any(|(_, it)| matches!(it.status, Status::Reversed { .. }) && it.plan.orders().contains(&own));
         let watch = OrphanWatch { plan: Arc::clone(&plan), is_abandoned };
-        self.protocol_mut().orphans.insert((id, depth), watch);
-        let id = (id, depth.saturating_add(1));
+        self.protocol_mut().orphans.insert(id, watch);
+        let id = (transaction, depth.saturating_add(1));
         match step(id.1).filter(|_| self.orders.get(order).is_none()) {
             Some([(peer, _), _]) if peer == event => self.watch_orphan(id, plan),
             Some([(peer, _), _]) => self.send(peer, Message::WatchOrphan { id, plan }),
@@ -70,10 +71,8 @@ impl Sale {
     /// Redoes the trade-ins whose orders have come back. The resolver can hear of an exchange before it hears of the
     /// transaction that made its old order.
     pub(crate) fn retry_lost_trade_ins(&mut self, changes: &mut Vec<Change>) {
-        let own = self.protocol().orphans.iter().filter(|(id, _)| id.1 == 0);
-        let due = own.filter(|(id, watch)| {
-            let step = watch.step(0);
-            step.is_some_and(|[(_, order), _]| self.is_paid(order)) && self.is_orphan(id.0)
+        let due = self.protocol().orphans.iter().filter(|(id, _)| id.1 == 0).filter(|(id, watch)| {
+            watch.step(0).is_some_and(|[(_, order), _]| self.is_paid(order)) && self.is_orphan(id.0)
         });
         for (id, plan) in Vec::from_iter(due.map(|(id, it)| (*id, Arc::clone(&it.plan)))) {
             if let Some(work) = plan.exchange()
@@ -130,7 +129,7 @@ impl Sale {
         let watch = protocol.orphans.get(&(id, 0));
         let work = watch.and_then(|it| it.plan.exchange());
         work.is_some_and(|it| !self.has_traded_in(&it.exchange.trade_in))
-            && (protocol.transaction(id)).is_none_or(|it| it.status == Status::Committed)
+            && protocol.transaction(id).is_none_or(|it| it.status == Status::Committed)
     }
 
     fn verdict(&self, own: Link, next: Link, is_abandoned: bool) -> Option<Verdict> {

@@ -112,7 +112,7 @@ impl EventQuery for QuoteTradeIn {
     type Output = CounterQuote;
 
     fn run(&self, sale: &Sale, now_ms: u64) -> Result<CounterQuote, Rejection> {
-        sale.quote_trade_in((self.order, &self.places), self.cost, false, now_ms)
+        sale.quote_trade_in(self.order, &self.places, self.cost, false, now_ms)
     }
 }
 

@@ -17,7 +17,7 @@ use onsale_core::stored;
 use super::Exchange;
 use super::queries::{CartCost, OldTickets};
 use crate::command::Message;
-use crate::exchanges::{CounterQuote, TradeIn};
+use crate::exchanges::{CounterQuote, TradeIn, check_even};
 use crate::orders::till::Tender;
 use crate::protocol::Status;
 use crate::protocol::orphans::Link;
@@ -61,15 +61,13 @@ impl Exchange {
     /// Builds a buyer's exchange from the results of its `queries`.
     pub fn quoted(
         [(old_event, order), (new_event, new_order)]: [Link; 2],
-        (hold, seller): (HoldId, PartnerId),
+        hold: HoldId,
+        seller: PartnerId,
         old: &OldTickets,
         cart: &CartCost,
         quote: CounterQuote,
     ) -> Result<Exchange, Rejection> {
-        let (given, taken) = (old.places.len() as u32, cart.tickets);
-        if given != taken {
-            return Err(Rejection::ExchangeUneven { given, taken });
-        }
+        check_even(old.places.len() as u32, cart.tickets)?;
         if old.currency != cart.price.currency {
             return Err(Rejection::AnotherCurrency);
         }
@@ -117,8 +115,7 @@ impl Sale {
     }
 
     pub(crate) fn awaits_difference(&self, order: OrderId) -> bool {
-        let request = self.exchange_requests().get(&order);
-        request.is_some_and(|it| it.progress.is_none())
+        self.exchange_requests().get(&order).is_some_and(|it| it.progress.is_none())
             && self.payment(order).is_some_and(|it| it.stage == Stage::Awaiting && it.is_for_exchange())
     }
 

@@ -18,10 +18,10 @@ use super::exchange::Exchange;
 use super::funding_orders;
 use crate::command::service::check_len;
 use crate::event::on_sale::SaleAction;
+use crate::exchanges::check_even;
 use crate::orders::Lineage;
 use crate::returns::removal::{Removal, Repricing};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// The most payments that may fund one order.
 const FUNDS_MAX: usize = 16;
@@ -79,9 +79,7 @@ impl Sale {
         owner: Hold,
         at_ms: u64,
     ) -> Result<CheckedDeal, Rejection> {
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         if !deal.has_hold() && self.seating.hold(owner.id).is_some() {
             return Err(Rejection::HoldIdInUse);
         }
@@ -102,8 +100,7 @@ impl Sale {
                 return self.check_move(old, seats, owner, mode, &house_seats, at_ms);
             }
             Deal::AcrossEvents { parts } => {
-                let first_event_id = parts.first().map_or(0, |(event, _)| event.0);
-                return Err(Rejection::PartOfSeason { first_event_id });
+                return Err(Rejection::PartOfSeason { first_event_id: parts.first().map_or(0, |(event, _)| event.0) });
             }
             Deal::DateExchange => return Err(Rejection::PartOfSeason { first_event_id: 0 }),
             Deal::Voucher { .. } if gift_card.is_some() => {
@@ -203,12 +200,8 @@ impl Sale {
         // The ticket counts must match, and any additional places must fit into the quota.
         let before = self.seating.limit_usage(&vacated);
         let after = self.seating.limit_usage(&places);
-        let counts = (old.tickets.len() as u32, self.seating.tickets_in(&places));
-        for (given, taken) in [counts, (before.tickets, after.tickets)] {
-            if taken != given {
-                return Err(Rejection::ExchangeUneven { given, taken });
-            }
-        }
+        check_even(old.tickets.len() as u32, self.seating.tickets_in(&places))?;
+        check_even(before.tickets, after.tickets)?;
         let added = after.places.saturating_sub(before.places);
         let left = self.seating.quota_left(owner.channel);
         if !self.rules().channels.is_empty() && added > left {

@@ -20,7 +20,6 @@ use crate::orders::till::Tender;
 use crate::orders::vault::Envelope;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct CounterExchange {
@@ -51,9 +50,7 @@ impl Sale {
     ) -> Result<Removal, Rejection> {
         let record = self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let partner = record.partner;
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         if is_overridden {
             self.check_can_derive_order(order)?;
             return self.check_overridden(order, places);
@@ -73,9 +70,7 @@ impl Sale {
         // The new seats are checked as if the old order's buyer held them.
         let new_hold =
             self.transient_hold(HoldId(cmd.new_order.0), old.order.buyer, old.order.partner, old.order.channel);
-        if self.seating.hold(new_hold.id).is_some() {
-            return Err(Rejection::HoldIdInUse);
-        }
+        self.check_new_hold_id(new_hold.id)?;
         self.orders.check_no_open_payment(new_hold.id)?;
         let places = self.check_exact_seats(&new_hold, &cmd.seats)?;
         let house_seats =
@@ -94,16 +89,15 @@ impl Sale {
     /// Validates tickets that are traded in for tickets of another event, which cost `total`.
     pub(crate) fn check_trade_in(
         &self,
-        (order, places): (OrderId, &[u16]),
+        order: OrderId,
+        places: &[u16],
         total: i64,
         is_overridden: bool,
         now_ms: u64,
     ) -> Result<Removal, Rejection> {
         let mut old = self.check_counter_tickets(order, places, is_overridden, now_ms)?;
         // The new tickets go to the buyer, so tickets that were given away cannot be traded in.
-        let numbers = old.tickets.iter().map(|ticket| ticket.number);
-        let mut records = numbers.filter_map(|number| self.ticket_record(number));
-        if records.any(|record| record.is_given) {
+        if old.tickets.iter().any(|ticket| self.is_given_away(ticket.number)) {
             return Err(Rejection::TicketGivenAway);
         }
         self.check_party_after(&old, None)?;

@@ -108,7 +108,7 @@ impl Sale {
         let mut fresh = PriceWithSections { price, sections: self.sections_in(places) };
         // Option 1 (`carried`): the new tickets inherit the old discounts, and the order's other tickets keep their
         // prices.
-        let indexes = Vec::from_iter(old.tickets.iter().map(|ticket| ticket.number.place));
+        let indexes = old.places();
         let mut unrepriced = if old.is_overridden {
             self.check_overridden(old.order.id, &indexes)?
         } else {
@@ -147,15 +147,19 @@ impl Sale {
         Ok(best)
     }
 
-    /// Deducts the old tickets' share of goodwill refunds from the cost of the new ones.
-    fn with_goodwill(&self, old: Removal, prior: &Price, price: Price) -> Exchange {
+    /// Returns the old tickets' share of goodwill refunds. It is proportional to their part of the funds, and at most
+    /// what they lack of their `price`.
+    pub(crate) fn goodwill_share(&self, old: &Removal, price: i64) -> i64 {
         let order = old.order.id;
         let (total, funds) = (self.goodwill(order), Fund::total(&self.funds(order)));
-        // The share is proportional to the old tickets' part of the funds, and at most what they lack of their price.
         // Example: two tickets of 50 with 20 refunded leave funds of 80. One is worth 40, so its share is 10.
         let share = total.saturating_sub(prorate(total, funds.saturating_sub(old.worth), funds));
-        let share = share.min(prior.total.saturating_sub(old.worth)).max(0);
-        let goodwill = self.round_down_to_step(order, share).min(price.total);
+        self.round_down_to_step(order, share.min(price.saturating_sub(old.worth)).max(0))
+    }
+
+    /// Deducts that share from the cost of the new tickets.
+    fn with_goodwill(&self, old: Removal, prior: &Price, price: Price) -> Exchange {
+        let goodwill = self.goodwill_share(&old, prior.total).min(price.total);
         Exchange { old, payable: price.total.saturating_sub(goodwill), price: Some(price), goodwill }
     }
 

@@ -46,8 +46,7 @@ impl Sale {
             paid.marks.waives_order_fee |= has_order_fee;
         }
         list.recompute_totals(&mut price, channel);
-        let sections = leaving.into_iter().flatten().collect();
-        Some(PriceWithSections { price, sections })
+        Some(PriceWithSections { price, sections: leaving.into_iter().flatten().collect() })
     }
 
     /// Returns how far below face value a ticket was resold. Resales under older rules recorded neither that nor their
@@ -69,12 +68,14 @@ impl Sale {
 
     /// Returns one item for each ticket of the order: its section if it is being returned, or `None` if it stays.
     fn leaving_sections(&self, old: &Removal) -> Vec<Option<u16>> {
-        let all = self.tickets(old.order.id).unwrap_or_default().into_iter();
-        all.map(|ticket| {
-            let is_returned = old.prices.contains_key(&ticket.number.place);
-            is_returned.then(|| self.bought_place(&ticket).section)
-        })
-        .collect()
+        self.tickets(old.order.id)
+            .unwrap_or_default()
+            .into_iter()
+            .map(|ticket| {
+                let is_returned = old.prices.contains_key(&ticket.number.place);
+                is_returned.then(|| self.bought_place(&ticket).section)
+            })
+            .collect()
     }
 
     pub(super) fn check_relatives(&self, old: OrderId) -> Result<(), Rejection> {

@@ -59,8 +59,10 @@ impl Sale {
     pub fn quote_deal(
         &self,
         deal: &Deal,
-        (hold, buyer): (HoldId, BuyerId),
-        (partner, channel): (PartnerId, ChannelId),
+        hold: HoldId,
+        buyer: BuyerId,
+        partner: PartnerId,
+        channel: ChannelId,
         now_ms: u64,
     ) -> Result<DealQuote, Rejection> {
         if let Deal::Exchange { old, .. } | Deal::Move { old, .. } = deal {
@@ -90,7 +92,8 @@ impl Sale {
     /// Computes the proceeds of reselling a ticket at an asking price, which defaults to its face value.
     pub fn quote_resale(
         &self,
-        (order, place): (OrderId, u16),
+        order: OrderId,
+        place: u16,
         price: Option<i64>,
         partner: PartnerId,
         now_ms: u64,
@@ -99,7 +102,7 @@ impl Sale {
         self.orders.check_paid(order, partner)?;
         let (priced, face) = self.face_value(&self.ticket_of(order, place)?)?;
         let price = price.unwrap_or(face.price);
-        let (ticket, max) = self.check_offer(partner, (order, place), Some(price), now_ms)?;
+        let (ticket, max) = self.check_offer(partner, order, place, Some(price), now_ms)?;
         let (resold, profit) = self.price_resale(&ticket, price)?;
         let old = self.check_removal(order, &[place], Repricing::Keep)?;
         Ok(ResaleQuote {

@@ -20,7 +20,8 @@ impl Sale {
     pub(crate) fn move_reservation(
         &mut self,
         partner: PartnerId,
-        (id, new): (HoldId, HoldId),
+        id: HoldId,
+        new: HoldId,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
         let list = &self.extensions.waitlist;

@@ -16,11 +16,11 @@ use crate::exchanges::waitlist::HEAD_START_MS;
 use crate::orders::TicketIndexKey;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ROWS_MAX};
+use crate::sale::after_sale::ROWS_MAX;
 
 /// The oldest entries that one round considers.
 const ROUND_MAX: usize = 2_000;
-/// The most entries examined when looking for an earlier subscription, or counting resale offers.
+/// The most entries examined when counting resale offers.
 const SEARCH_MAX: usize = 100;
 
 impl Sale {
@@ -35,10 +35,7 @@ impl Sale {
         self.changing = true;
         match existing {
             Some(number) => self.vault.change_waitlisted(number, origin),
-            None => {
-                // Store the encrypted contact in the vault. `false` means that staff did not enter it.
-                _ = self.store_envelope((request.partner, false), origin, contact, None, Vec::new())
-            }
+            None => _ = self.store_envelope(request.partner, origin, contact),
         }
         no_seats()
     }
@@ -57,16 +54,8 @@ impl Sale {
     }
 
     fn waitlist_entry(&self, partner: PartnerId, contact: &Envelope) -> Option<u32> {
-        let addresses = (contact.tags.mail, contact.tags.phone);
-        // Tags are keyed hashes of the addresses, or 0 if absent, so `max` picks one that is present.
-        let similar = self.vault.tagged(addresses.0.max(addresses.1), 0);
-        similar.rev().take(SEARCH_MAX).find(|number| {
-            self.vault.get(*number).is_some_and(|entry| {
-                matches!(entry.origin, Origin::Waitlist { .. })
-                    && entry.partner == partner
-                    && (entry.envelope.tags.mail, entry.envelope.tags.phone) == addresses
-            })
-        })
+        let mut entries = self.vault.with_same_addresses(partner, contact);
+        entries.find(|(_, entry)| matches!(entry.origin, Origin::Waitlist { .. })).map(|(number, _)| number)
     }
 
     /// Returns whether somebody on the waiting list may still be notified.
@@ -74,7 +63,7 @@ impl Sale {
     pub(crate) fn has_waitlist(&self) -> bool {
         !self.vault.waitlist().is_empty()
             && self.online_phase_at(self.now_ms) != Phase::Closed
-            && self.after_sale_header().status != EventStatus::Cancelled
+            && !self.is_event_cancelled()
     }
 
     /// Returns the vault entries of the parties to notify now. A party that is too large is skipped but keeps its

@@ -204,8 +204,7 @@ impl Sale {
         let Some(SectionPlan::Seated { rows, .. }) = self.venue.sections.get(usize::from(place.section)) else {
             return false;
         };
-        let seat = rows.iter().flat_map(|row| &row.seats).nth(place.seat as usize);
-        seat.is_some_and(|it| {
+        rows.iter().flat_map(|row| &row.seats).nth(place.seat as usize).is_some_and(|it| {
             it.attributes.contains(Attributes::ACCESSIBLE) || it.attributes.contains(Attributes::COMPANION)
         })
     }

@@ -109,7 +109,7 @@ impl Sale {
             };
             let reserve_ms = self.reservation_ms(party, section);
             let terms = Terms { seats: party.wanted.tickets.into(), ttl_ms: reserve_ms as u32 };
-            let done = self.hold_picked(&party.to_request(), &party.to_hold(), terms, (picked, price), changes);
+            let done = self.hold_picked(&party.to_request(), &party.to_hold(), terms, picked, price, changes);
             self.notify_visitor(party.visitor, done.deadline_ms);
             Arc::make_mut(&mut reserved).push(Party { reserve_ms, ..party.clone() });
             available = self.available_admissions();
@@ -133,9 +133,7 @@ impl Sale {
 
     /// Runs the checks that depend on the party itself, and not on what it wants.
     fn check_party(&self, party: &Party) -> Result<(), Rejection> {
-        if self.seating.hold(party.hold).is_some() {
-            return Err(Rejection::HoldIdInUse);
-        }
+        self.check_new_hold_id(party.hold)?;
         let usage = LimitUsage { tickets: party.wanted.tickets.into(), places: 0 };
         self.check_seller(party.partner)?;
         self.seating.check_limits(party.partner, party.buyer, party.channel, usage)
@@ -194,7 +192,7 @@ impl Sale {
                 let pick =
                     |sale: &mut Sale, cmd: &PlaceHold<'_>| sale.pick_replacement(&request, cmd, &empty, None, false);
                 let result = if self.may_lack_entry(self.now_ms) {
-                    self.with_open_entry(&cmd, self.now_ms, pick)
+                    self.with_open_entry(SaleAction::Purchase, &cmd, self.now_ms, pick)
                 } else {
                     pick(self, &cmd)
                 };

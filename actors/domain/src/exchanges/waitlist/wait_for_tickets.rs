@@ -22,8 +22,10 @@ impl Sale {
     pub(crate) fn wait_for_tickets(
         &mut self,
         request: &Request<'_>,
-        (hold, buyer): (HoldId, BuyerId),
-        (contact, is_verified): (&Arc<Envelope>, bool),
+        hold: HoldId,
+        buyer: BuyerId,
+        contact: &Arc<Envelope>,
+        is_verified: bool,
         wanted: &Wanted,
     ) -> SeatsResult {
         let Some(reserve_ms) = self.options().waitlist_reserve_ms else {
@@ -60,7 +62,7 @@ impl Sale {
         }
         let visitor = party.visitor;
         let origin = Origin::Visitor { number: visitor, is_waitlisted: true };
-        self.store_envelope((partner, false), origin, contact, None, Vec::new());
+        self.store_envelope(partner, origin, contact);
         let waiting = Arc::make_mut(&mut self.extensions.waitlist.waiting);
         waiting.retain(|it| it.visitor != visitor && self.vault.visitor(it.visitor).is_some());
         let position = waiting.partition_point(|it| it.visitor < visitor);

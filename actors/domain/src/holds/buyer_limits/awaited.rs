@@ -32,7 +32,7 @@ impl Sale {
 
     /// Returns whether the caps let a hold start to wait. Concurrent checkouts may all have passed `check_buyer`.
     pub(crate) fn may_wait(&self, order: OrderId, hold: &Hold) -> bool {
-        let Some(inbox) = self.checked_inbox(order) else {
+        let Some(inbox) = self.vault.checked_inbox(order) else {
             // The box office's staff decide for themselves.
             let is_exempt = !self.has(Feature::PartnersAwaitedCap) || hold.partner == HOUSE_BOX_OFFICE;
             return is_exempt || self.has_room_to_wait(hold);

@@ -122,7 +122,7 @@ impl Sale {
     }
 
     pub(super) fn hold_claim(&self, order: OrderId, hold: &Hold) -> Claim<'_> {
-        let price = self.orders.prices().and_then(|it| it.hold_price(hold.id));
+        let price = self.orders.hold_price(hold.id);
         let is_pinned = hold.deadline_ms == PINNED_MS;
         let has_money = |it: &Payment| it.instalments().is_some() || it.is_processing() && it.transfer().is_none();
         Claim {
@@ -144,7 +144,7 @@ impl Sale {
     }
 
     pub(super) fn order_claim(&self, order: OrderId) -> Option<Claim<'_>> {
-        let sold = self.seating.sold(self.orders.get(order)?.sold)?;
+        let sold = self.sold_seats(order)?;
         let price = self.orders.price_of(order).filter(|_| !self.is_second_hand(order));
         Some(Claim {
             order,
@@ -193,11 +193,11 @@ impl Sale {
 
     /// Returns the rules that a price uses. After a return, those that do not reopen stay used.
     fn discounts_in(&self, price: &Price, is_returned: bool) -> Vec<Discount<'_>> {
-        let list = self.orders.prices().and_then(|it| it.list(price.version));
+        let list = self.orders.list_of(price);
         let by_rule = price.discounts.chunk_by(|a, b| a.rule == b.rule);
         Vec::from_iter(by_rule.filter_map(|off| {
             let rule = off.first()?.rule;
-            let limits = list?.list.limits.get(usize::from(rule))?;
+            let limits = list?.limits.get(usize::from(rule))?;
             (!is_returned || !limits.reopens).then_some(Discount {
                 rule,
                 id: &limits.id,

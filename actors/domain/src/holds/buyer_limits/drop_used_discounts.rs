@@ -43,7 +43,7 @@ impl Sale {
             }
         }
         let price =
-            prices.price_remaining(&price, (hold.channel, buyer), &sections, &add_ons).ok_or(Rejection::NoPrices)?;
+            prices.price_remaining(&price, hold.channel, buyer, &sections, &add_ons).ok_or(Rejection::NoPrices)?;
 
         self.changing = true;
         self.digest = mix(self.digest, price.total as u64);

@@ -16,7 +16,7 @@ use onsale_core::waiting_room::QueueState;
 
 use crate::command::Request;
 use crate::command::service::{SeatsResult, check_len, no_seats};
-use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, Tag};
+use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, Tag, Vault};
 use crate::sale::Sale;
 
 /// An identity document's registration in the waiting room.
@@ -24,6 +24,18 @@ struct Registration {
     envelope: u32,
     visitor: u32,
     name: Tag,
+}
+
+impl Vault {
+    fn registration_of(&self, document: Tag) -> Option<Registration> {
+        self.tagged(document, 0).find_map(|envelope| {
+            let entry = self.get(envelope)?;
+            let Origin::Entrant { number } = entry.origin else {
+                return None;
+            };
+            Some(Registration { envelope, visitor: number, name: entry.envelope.tags.name })
+        })
+    }
 }
 
 impl Sale {
@@ -55,7 +67,7 @@ impl Sale {
             if earlier.any(|other| other.tags.document == document) {
                 return Err(Rejection::DocumentQueued { at });
             }
-            match (status, self.registration_of(document)) {
+            match (status, self.vault.registration_of(document)) {
                 // A visitor who joins again must repeat the same names.
                 (Some(status), Some(entry))
                     if (entry.visitor, entry.name, party) == (status.number, holder.tags.name, status.party) => {}
@@ -83,7 +95,7 @@ impl Sale {
         }
         for holder in holders {
             let origin = Origin::Entrant { number };
-            self.store_envelope((request.partner, false), origin, holder, None, Vec::new());
+            self.store_envelope(request.partner, origin, holder);
         }
         no_seats()
     }
@@ -109,18 +121,8 @@ impl Sale {
 
     /// Returns whether a holder has the name and the document of someone whom this visitor registered.
     pub(crate) fn is_registered(&self, visitor: u32, holder: &Envelope) -> bool {
-        let entry = self.registration_of(holder.tags.document);
+        let entry = self.vault.registration_of(holder.tags.document);
         entry.is_some_and(|it| (it.visitor, it.name) == (visitor, holder.tags.name))
-    }
-
-    fn registration_of(&self, document: Tag) -> Option<Registration> {
-        self.vault.tagged(document, 0).find_map(|envelope| {
-            let entry = self.vault.get(envelope)?;
-            let Origin::Entrant { number } = entry.origin else {
-                return None;
-            };
-            Some(Registration { envelope, visitor: number, name: entry.envelope.tags.name })
-        })
     }
 
     /// Removes the visitors whose names are about to be erased. Otherwise their documents could join a second time.

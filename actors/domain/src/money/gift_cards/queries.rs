@@ -5,8 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
-use onsale_core::stored;
-use onsale_core::stored::Stored;
+use onsale_core::{stored, stored_empty};
 
 use super::book::Book;
 use super::{CardKey, Entry, EntryKind, Unit};
@@ -18,13 +17,7 @@ const PAGE_SIZE: usize = 50;
 
 pub struct SellsGiftCards;
 
-impl Stored for SellsGiftCards {
-    fn put(&self, _: &mut Vec<u8>) {}
-
-    fn take(_: &mut &[u8]) -> Option<Self> {
-        Some(SellsGiftCards)
-    }
-}
+stored_empty!(SellsGiftCards);
 
 impl EventQuery for SellsGiftCards {
     const NUMBER: u32 = 347;
@@ -119,8 +112,7 @@ impl Book {
     /// A code that has been replaced finds nothing.
     fn find(&self, code: u128) -> Option<CardView> {
         let card = self.view(self.new_codes.get(code).unwrap_or(code))?;
-        let new = card.entries.iter().find_map(|(_, it)| it.new_code);
-        new.is_none_or(|it| it.key == code).then_some(card)
+        card.entries.iter().find_map(|(_, it)| it.new_code).is_none_or(|it| it.key == code).then_some(card)
     }
 
     fn view(&self, key: CardKey) -> Option<CardView> {

@@ -48,8 +48,7 @@ impl Sale {
             entry.debited = entry.debited.saturating_add(amount);
             entry.reservation = None;
         });
-        let source = FundSource::Voucher { key };
-        Some(Fund { source, amount })
+        Some(Fund { source: FundSource::Voucher { key }, amount })
     }
 
     /// Succeeds if the organiser has granted `limit`. Otherwise it asks for that.
@@ -131,8 +130,7 @@ impl Sale {
 
     #[inline]
     pub(crate) fn gift_cards_due_ms(&self) -> u64 {
-        let first = self.gift_cards().and_then(|it| it.deadlines.first());
-        first.map_or(u64::MAX, |(at_ms, _)| *at_ms)
+        self.gift_cards().and_then(|it| it.deadlines.first()).map_or(u64::MAX, |(at_ms, _)| *at_ms)
     }
 
     pub(super) fn decide_gift_reservation(&mut self, id: EntryId, request: Serial, is_granted: bool) {

@@ -22,8 +22,7 @@ impl Sale {
             for record in records {
                 let origin = Origin::Order { order: record.document.order };
                 let customer = record.customer.as_ref();
-                let customer =
-                    customer.map(|it| self.store_envelope((PartnerId(0), true), origin, it, None, Vec::new()));
+                let customer = customer.map(|it| self.store_staff_envelope(PartnerId(0), origin, it));
                 let invoices = Arc::make_mut(&mut self.organiser_mut()?.invoices);
                 invoices.insert(filing, Arc::clone(&record.document), customer);
             }

@@ -61,8 +61,7 @@ impl Sale {
 
     /// Refuses a contact that would correct an invoice once too often.
     pub(crate) fn check_invoice_address(&self, order: OrderId, contact: &Envelope) -> Result<(), Rejection> {
-        let documents = self.invoices(order).iter();
-        let corrections = documents.filter(|it| it.kind == InvoiceKind::Cancellation);
+        let corrections = self.invoices(order).iter().filter(|it| it.kind == InvoiceKind::Cancellation);
         if corrections.count() >= CORRECTIONS_MAX && self.is_new_customer(order, contact) {
             return Err(Rejection::TooMuchToKeep { max: CORRECTIONS_MAX as u32 });
         }
@@ -159,7 +158,7 @@ impl Sale {
 
     /// Returns the start of the first time slot among the sections, or else of the event.
     pub(crate) fn service_at_ms(&self, sections: impl Iterator<Item = u16>) -> Option<u64> {
-        let slots = sections.filter_map(|section| self.after_sale.timetable.slot(section));
+        let slots = sections.filter_map(|section| self.slot(section));
         slots.map(|slot| slot.starts_ms).min().or(self.event_starts_ms())
     }
 

@@ -5,14 +5,12 @@
 //!
 //! A ledger account keeps its first holder for good. The money of any other holder moves to an account of its own.
 
-use onsale_core::features::Feature;
 use onsale_core::orders::payments::Currency;
 use onsale_core::orders::{Charge, Payment};
 use onsale_core::price::{ShortString, prorate, sum};
 use onsale_core::stored;
 
 use super::{Account, Cause, Custodian, HolderId, Ledger, Leg, Posting};
-use crate::sale::Sale;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct Holders {
@@ -227,23 +225,12 @@ impl Ledger {
         self.drafted.append(&mut self.derived);
         !self.drafted.is_empty()
     }
-}
-
-impl Sale {
-    /// Returns whether the payouts of a period leave the tax with the organiser, which is the seller on the invoices.
-    pub fn organiser_keeps_tax(&self, period_end_ms: u64) -> bool {
-        let last_closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
-        let from_ms = self.extensions.holders.untaxed_until_ms.unwrap_or(last_closed_ms);
-        self.has(Feature::OrganiserTax) && period_end_ms > from_ms
-    }
 
     /// Credits the organiser with a change in the unspent value of its gift cards, after the next posting.
-    pub(crate) fn draft_gift_card_cover(&mut self, amount: i64) {
+    pub(crate) fn draft_gift_card_cover(&mut self, currency: Currency, amount: i64) {
         if amount != 0 {
-            let currency = self.currency();
-            let ledger = &mut self.after_sale.ledger;
-            let custodian = ledger.number_of(Custodian::GiftCardCover);
-            ledger.derive(Account::Held { custodian }, Account::Organiser, currency, amount);
+            let custodian = self.number_of(Custodian::GiftCardCover);
+            self.derive(Account::Held { custodian }, Account::Organiser, currency, amount);
         }
     }
 }

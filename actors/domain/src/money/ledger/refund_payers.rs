@@ -2,7 +2,6 @@
 
 use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, PartnerId};
-use onsale_core::orders::{Payment, Payments};
 use onsale_core::price::sum;
 
 use crate::money::Creditor;
@@ -71,15 +70,9 @@ impl Sale {
         reversal.by_partner.saturating_sub(not_paid_at_once(reversal).min(left).max(0))
     }
 
-    /// Returns the payments with a refund that is due or stopped.
-    pub fn owing_payments(&self) -> impl Iterator<Item = &Payment> {
-        self.orders.payments().into_iter().flat_map(Payments::owing)
-    }
-
     /// Returns the shares in other events' bank transfers.
     pub fn borrowed_transfers(&self) -> impl Iterator<Item = &Share> {
-        let shares = self.extensions.purchases.shares.values();
-        shares.filter(|it| it.kind == SourceKind::BankTransfer)
+        self.extensions.purchases.shares.values().filter(|it| it.kind == SourceKind::BankTransfer)
     }
 
     /// Returns whether an order, or the purchase that it descends from, was paid by bank transfer to any event.

@@ -72,7 +72,7 @@ impl Split {
     }
 
     /// Drafts `amount`, divided in the same proportions as the whole. A `sign` of -1 credits, and 1 debits.
-    fn draft(&self, ledger: &mut Ledger, (rest, currency): (Account, Currency), amount: i64, sign: i64) {
+    fn draft(&self, ledger: &mut Ledger, rest: Account, currency: Currency, amount: i64, sign: i64) {
         let mut left = amount;
         for (account, part) in &self.parts {
             let part = if amount == self.whole { *part } else { prorate(*part, amount, self.whole) };
@@ -161,8 +161,8 @@ impl Shares {
     /// Drafts a credit for each share.
     pub(crate) fn credit(&self, ledger: &mut Ledger, currency: Currency) {
         let Shares { tickets, fees } = self;
-        tickets.draft(ledger, (Account::Organiser, currency), tickets.whole, -1);
-        fees.draft(ledger, (Account::FeeIncome, currency), fees.whole, -1);
+        tickets.draft(ledger, Account::Organiser, currency, tickets.whole, -1);
+        fees.draft(ledger, Account::FeeIncome, currency, fees.whole, -1);
     }
 
     /// Returns the legs of a sale whose money the partner has collected.
@@ -175,8 +175,8 @@ impl Shares {
 
     /// Drafts a refund of these amounts for tickets and fees, debiting all parties in proportion.
     pub(crate) fn debit(&self, ledger: &mut Ledger, currency: Currency, tickets: i64, fees: i64) {
-        self.tickets.draft(ledger, (Account::Organiser, currency), tickets, 1);
-        self.fees.draft(ledger, (Account::FeeIncome, currency), fees, 1);
+        self.tickets.draft(ledger, Account::Organiser, currency, tickets, 1);
+        self.fees.draft(ledger, Account::FeeIncome, currency, fees, 1);
     }
 }
 

@@ -29,8 +29,7 @@ impl Sale {
     }
 
     pub(crate) fn position_mut(&mut self, destination: &str) -> Result<&mut OutboxCursor, Rejection> {
-        let mut positions = self.after_sale.header.positions.iter_mut();
-        let found = positions.find(|it| it.destination == destination);
+        let found = self.after_sale.header.positions.iter_mut().find(|it| it.destination == destination);
         found.ok_or(Rejection::UnknownDestination)
     }
 }

@@ -44,8 +44,7 @@ impl OutboxCursor {
 
     /// Returns the number of the oldest outbox entry that may still be sent, counted from 0.
     pub fn oldest_waiting(&self) -> u32 {
-        let first = self.retrying.first();
-        first.map_or(self.next, |message| message.sequence.saturating_sub(1))
+        self.retrying.first().map_or(self.next, |message| message.sequence.saturating_sub(1))
     }
 
     pub(crate) fn retry(&mut self, message: UndeliveredMessage) {
@@ -89,14 +88,12 @@ fn insert(list: &mut Vec<UndeliveredMessage>, message: UndeliveredMessage) {
 }
 
 fn remove(list: &mut Vec<UndeliveredMessage>, sequence: u32) -> bool {
-    let found = list.binary_search_by_key(&sequence, |listed| listed.sequence);
-    found.map(|at| list.remove(at)).is_ok()
+    list.binary_search_by_key(&sequence, |listed| listed.sequence).map(|at| list.remove(at)).is_ok()
 }
 
 impl Sale {
     pub fn position(&self, destination: &str) -> Option<&OutboxCursor> {
-        let mut positions = self.after_sale_header().positions.iter();
-        positions.find(|it| it.destination == destination)
+        self.after_sale_header().positions.iter().find(|it| it.destination == destination)
     }
 
     /// Returns a destination's failed messages. Those from log level 2 have no cause.
@@ -120,8 +117,7 @@ impl Sale {
     /// Returns a message that has failed or is being retried.
     pub fn undelivered(&self, position: &OutboxCursor, sequence: u32) -> Option<UndeliveredMessage> {
         let failed = self.failed_messages(position);
-        let mut all = position.retrying.iter().chain(&failed);
-        all.find(|message| message.sequence == sequence).cloned()
+        position.retrying.iter().chain(&failed).find(|message| message.sequence == sequence).cloned()
     }
 }
 

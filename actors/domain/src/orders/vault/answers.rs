@@ -11,15 +11,6 @@ use crate::event::questions::{WHOLE_ORDER, position_of};
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 
-/// Enough for the longest answers to all questions, with their labels.
-pub(crate) const SEALED_BYTES_MAX: usize = 24 << 10;
-
-impl Envelope {
-    pub fn has_answers(&self) -> bool {
-        self.tags.answers_at.is_some()
-    }
-}
-
 impl VaultEntry {
     /// Returns the order and the position, if the entry has the answers of a placed order.
     pub fn answered(&self) -> Option<(OrderId, u16)> {
@@ -43,8 +34,7 @@ impl Sale {
 
     /// Returns what follows the holders in a `StageExchange`: the order's answers, and then those of each ticket.
     pub fn answers_for_exchange(&self, order: OrderId, places: &[u16]) -> Vec<Option<Arc<Envelope>>> {
-        let positions = self.answer_positions(order, places).into_iter();
-        positions.map(|at| self.answers_at(order, at).cloned()).collect()
+        self.answer_positions(order, places).into_iter().map(|at| self.answers_at(order, at).cloned()).collect()
     }
 
     /// Without `places`, covers all tickets. Returns nothing if the event has no answers.
@@ -69,8 +59,8 @@ impl Sale {
         {
             let mut envelope = answers.clone();
             envelope.tags.answers_at = Some(position);
-            let (origin, by_staff) = (Origin::Note { order }, false);
-            self.store_envelope((partner, by_staff), origin, &Arc::new(envelope), old, Vec::new());
+            let entry = VaultEntry::new(partner, Origin::Note { order }, &Arc::new(envelope), self.now_ms);
+            self.vault.store(VaultEntry { replaces: old, ..entry });
         }
     }
 

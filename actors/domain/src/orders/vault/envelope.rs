@@ -1,6 +1,7 @@
 //! An envelope is one person's details from one request, encrypted, with keyed hashes for searching. A node creates it
 //! before the command enters the log, so the log never contains plain text.
 
+use onsale_core::digest::hash_key;
 use onsale_core::stored;
 use onsale_core::stored::Stored;
 
@@ -8,6 +9,8 @@ use onsale_core::stored::Stored;
 pub type Tag = u128;
 
 const SEALED_BYTES_MAX: usize = 4_096;
+/// Enough for the longest answers to all questions, with their labels.
+const ANSWERS_BYTES_MAX: usize = 24 << 10;
 pub const WORDS_MAX: usize = 16;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
@@ -87,18 +90,21 @@ impl Envelope {
     /// Returns the ID of the master key that opens the envelope.
     pub fn key_id(&self) -> u64 {
         let suffix = self.key.get(Self::WRAPPED_BYTES..);
-        let id = suffix.and_then(|id| id.try_into().ok());
-        id.map_or(self.master, u64::from_le_bytes)
+        suffix.and_then(|id| id.try_into().ok()).map_or(self.master, u64::from_le_bytes)
+    }
+
+    pub fn has_answers(&self) -> bool {
+        self.tags.answers_at.is_some()
     }
 
     /// Identifies the ciphertext, and reveals nothing about the texts.
     pub fn fingerprint(&self) -> u128 {
-        onsale_core::digest::hash_key(&self.sealed)
+        hash_key(&self.sealed)
     }
 
     pub(crate) fn is_valid(&self) -> bool {
         let lens = [self.key.len(), self.sealed.len()];
-        let max = if self.has_answers() { crate::orders::vault::answers::SEALED_BYTES_MAX } else { SEALED_BYTES_MAX };
+        let max = if self.has_answers() { ANSWERS_BYTES_MAX } else { SEALED_BYTES_MAX };
         lens.iter().all(|len| (1..=max).contains(len)) && self.tags.words.len() <= WORDS_MAX
     }
 
@@ -130,8 +136,7 @@ impl Tags {
     /// Returns the tags by which the envelope can be found.
     pub fn all(&self) -> impl Iterator<Item = Tag> {
         let whole = [self.subject, self.name, self.mail, self.phone, self.document];
-        let all = whole.into_iter().chain(self.words.iter().copied());
-        all.filter(|tag| *tag != 0)
+        whole.into_iter().chain(self.words.iter().copied()).filter(|tag| *tag != 0)
     }
 }
 

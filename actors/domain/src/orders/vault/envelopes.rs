@@ -10,6 +10,44 @@ use crate::orders::TicketIndexKey;
 use crate::orders::vault::{Envelope, Origin, Tag, Vault, VaultEntry};
 use crate::sale::Sale;
 
+impl VaultEntry {
+    pub(crate) fn new(partner: PartnerId, origin: Origin, envelope: &Arc<Envelope>, at_ms: u64) -> VaultEntry {
+        VaultEntry {
+            envelope: Arc::clone(envelope),
+            partner,
+            by_staff: false,
+            origin,
+            replaces: None,
+            at_ms,
+            counted: Vec::new(),
+            misses: 0,
+            missed_ms: 0,
+        }
+    }
+}
+
+impl Vault {
+    /// Adds an entry and returns its number. It stays linked to the one that it replaces, unless that is another
+    /// person's.
+    pub(crate) fn store(&mut self, mut entry: VaultEntry) -> u32 {
+        // `subject` identifies the person, and is 0 if they are unknown.
+        let subjects = [0, entry.envelope.tags.subject];
+        if self.envelope(entry.replaces).is_none_or(|old| !subjects.contains(&old.tags.subject)) {
+            entry.replaces = None;
+        }
+        self.push(Some(entry))
+    }
+
+    /// Checks the envelope of a new holder.
+    pub(crate) fn check_holder(&self, holder: &Envelope) -> Result<(), Rejection> {
+        self.check_new(holder)?;
+        if self.terms().real_names && holder.tags.document == 0 {
+            return Err(Rejection::DocumentNeeded);
+        }
+        Ok(())
+    }
+}
+
 impl Sale {
     pub fn vault(&self) -> &Vault {
         &self.vault
@@ -31,38 +69,13 @@ impl Sale {
         envelopes.flat_map(|number| self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default()))
     }
 
-    /// Checks the envelope of a new holder.
-    pub(crate) fn check_holder(&self, holder: &Envelope) -> Result<(), Rejection> {
-        self.vault.check_new(holder)?;
-        if self.vault.terms().real_names && holder.tags.document == 0 {
-            return Err(Rejection::DocumentNeeded);
-        }
-        Ok(())
+    /// Stores an envelope that a partner or its buyer has entered, and returns its number.
+    pub(crate) fn store_envelope(&mut self, partner: PartnerId, origin: Origin, envelope: &Arc<Envelope>) -> u32 {
+        self.vault.store(VaultEntry::new(partner, origin, envelope, self.now_ms))
     }
 
-    /// Stores an envelope in the vault and returns its number. It is linked to the envelope that it replaces, unless
-    /// that one belongs to another person.
-    pub(crate) fn store_envelope(
-        &mut self,
-        (partner, by_staff): (PartnerId, bool),
-        origin: Origin,
-        envelope: &Arc<Envelope>,
-        replaces: Option<u32>,
-        counted: Vec<Tag>,
-    ) -> u32 {
-        let old = self.vault.envelope(replaces);
-        // `subject` identifies the person, and is 0 if they are unknown.
-        let is_same = old.is_some_and(|old| [0, envelope.tags.subject].contains(&old.tags.subject));
-        self.vault.push(Some(VaultEntry {
-            envelope: Arc::clone(envelope),
-            partner,
-            by_staff,
-            origin,
-            replaces: replaces.filter(|_| is_same),
-            at_ms: self.now_ms,
-            counted,
-            misses: 0,
-            missed_ms: 0,
-        }))
+    /// Works like `store_envelope` for one that staff have entered.
+    pub(crate) fn store_staff_envelope(&mut self, partner: PartnerId, origin: Origin, envelope: &Arc<Envelope>) -> u32 {
+        self.vault.store(VaultEntry { by_staff: true, ..VaultEntry::new(partner, origin, envelope, self.now_ms) })
     }
 }

@@ -10,9 +10,28 @@ use onsale_core::ticket::TicketNumber;
 
 use crate::event::policy::SellerKind;
 use crate::orders::TicketIndexKey;
-use crate::orders::till::HOUSE_BOX_OFFICE;
-use crate::orders::vault::{Origin, VaultEntry};
+use crate::orders::till::{HOUSE_BOX_OFFICE, Purpose};
+use crate::orders::vault::{Origin, Vault, VaultEntry};
 use crate::sale::Sale;
+
+impl Vault {
+    /// Several partners may have stored a checkout under one order ID.
+    fn unpaid_contact(&self, order: OrderId, partner: Option<PartnerId>) -> Option<u32> {
+        self.checkouts(order..=order).find_map(|(_, number, entry)| {
+            let tags = &entry.envelope.tags;
+            let is_contact = matches!(entry.origin, Origin::Checkout { place: None, .. })
+                && [tags.mail, tags.phone, tags.name] != [0; 3];
+            (is_contact && partner.is_none_or(|it| it == entry.partner)).then_some(number)
+        })
+    }
+
+    fn last_correction(&self, number: u32, order: OrderId) -> u32 {
+        self.of_order(order).fold(number, |last, other| {
+            let replaced = self.get(other).and_then(|it| it.replaces);
+            if replaced == Some(last) { other } else { last }
+        })
+    }
+}
 
 impl Sale {
     /// Returns the number of the current contact that an envelope belongs to, which is its own if there is no other.
@@ -26,9 +45,9 @@ impl Sale {
                 self.buyer_of(order).filter(|it| *it == number || !self.descendants(order).iter().any(is_current))
             }
             Origin::Note { order } => self.buyer_of(order),
-            Origin::Checkout { order, .. } => self.unpaid_contact(order, Some(entry.partner)),
+            Origin::Checkout { order, .. } => self.vault.unpaid_contact(order, Some(entry.partner)),
             Origin::Ticket { order, place } => self.owner_of_holder(number, entry, order, place),
-            Origin::Recipient { order, .. } => Some(self.last_correction(number, order)),
+            Origin::Recipient { order, .. } => Some(self.vault.last_correction(number, order)),
             Origin::Reminder { .. }
             | Origin::Visitor { .. }
             | Origin::Entrant { .. }
@@ -54,7 +73,7 @@ impl Sale {
         if self.orders.get(order).is_some() {
             self.after_sale_record(order)?.contact
         } else {
-            self.unpaid_contact(order, self.payment(order).map(|it| it.partner))
+            self.vault.unpaid_contact(order, self.payment(order).map(|it| it.partner))
         }
     }
 
@@ -97,7 +116,7 @@ impl Sale {
         let first_payment = self.after_sale_record(self.first_order(order)).and_then(|it| it.till.first());
         [PartnerId(0), HOUSE_BOX_OFFICE].contains(&partner)
             || self.is_imported(order)
-            || first_payment.is_some_and(|it| it.purpose == crate::orders::till::Purpose::Sale)
+            || first_payment.is_some_and(|it| it.purpose == Purpose::Sale)
                 && seller.is_none_or(|it| it.kind == SellerKind::Site)
     }
 
@@ -133,16 +152,6 @@ impl Sale {
         })
     }
 
-    /// Several partners may have stored a checkout under one order ID.
-    fn unpaid_contact(&self, order: OrderId, partner: Option<PartnerId>) -> Option<u32> {
-        self.vault.checkouts(order..=order).find_map(|(_, number, entry)| {
-            let tags = &entry.envelope.tags;
-            let is_contact = matches!(entry.origin, Origin::Checkout { place: None, .. })
-                && [tags.mail, tags.phone, tags.name] != [0; 3];
-            (is_contact && partner.is_none_or(|it| it == entry.partner)).then_some(number)
-        })
-    }
-
     fn owner_of_holder(&self, number: u32, entry: &VaultEntry, order: OrderId, place: u16) -> Option<u32> {
         // An exchange copies the holder, so the last ticket is the current one.
         let tickets = self.tickets_indexed_under(TicketIndexKey::Holder(number), TicketNumber::default());
@@ -159,14 +168,7 @@ impl Sale {
                     && it.at_ms <= entry.at_ms
             })
         });
-        recipient.map(|it| self.last_correction(it, order)).or_else(|| self.buyer_of(order))
-    }
-
-    fn last_correction(&self, number: u32, order: OrderId) -> u32 {
-        self.vault.of_order(order).fold(number, |last, other| {
-            let replaced = self.vault.get(other).and_then(|it| it.replaces);
-            if replaced == Some(last) { other } else { last }
-        })
+        recipient.map(|it| self.vault.last_correction(it, order)).or_else(|| self.buyer_of(order))
     }
 
     /// Returns the current contact that an order belongs to.

@@ -14,8 +14,7 @@ const VERSIONS_MAX: usize = 1_000;
 impl Sale {
     pub(crate) fn set_privacy(&mut self, terms: &Arc<Terms>) -> SeatsResult {
         if !terms.is_sound() {
-            let max = KEEP_DAYS_MAX.into();
-            return Err(Rejection::TooMuchToKeep { max });
+            return Err(Rejection::TooMuchToKeep { max: KEEP_DAYS_MAX.into() });
         }
         // Each version applies from a vault entry number on. One under which nothing was stored is replaced.
         let from = self.vault.total_stored();

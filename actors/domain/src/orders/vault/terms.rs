@@ -2,9 +2,10 @@
 
 use onsale_core::stored;
 
+use crate::event::schedule::DAY_MS;
+
 pub const KEEP_DAYS_MAX: u16 = 4_000;
 const STATEMENT_BYTES_MAX: usize = 1_000;
-const DAY_MS: u64 = 86_400_000;
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
 pub enum Purpose {

@@ -66,7 +66,7 @@ impl Sale {
         let held = self.restore_as(&hold, &part.expired_hold(), changes).ok_or(Rejection::HoldExpired)?;
 
         self.move_deadline(held, until_ms, changes);
-        self.put_basket(&part.basket, part.own, false);
+        self.put_basket(&part.basket, part.own);
         self.baskets_mut().waiting.insert(id, order);
         Ok(())
     }

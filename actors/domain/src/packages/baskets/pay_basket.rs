@@ -42,12 +42,11 @@ impl Sale {
         self.check_protocol_capacity()?;
         self.orders.check_payment_capacity()?;
         if money.amount > 0 && provider.is_empty() {
-            let total = money.amount.unsigned_abs();
-            return Err(Rejection::PriceAboveMaximum { total });
+            return Err(Rejection::PriceAboveMaximum { total: money.amount.unsigned_abs() });
         }
         // A provider's page offers no debits, because the other events could not be asked whether they would wait.
         let slow = if money.amount > 0 && provider.is(Payment::BANK_TRANSFER) {
-            self.check_slow_payment((order, held.hold()), provider, None)?
+            self.check_slow_payment(order, held.hold(), provider, None)?
         } else {
             None
         };
@@ -57,7 +56,7 @@ impl Sale {
             return no_seats();
         }
 
-        self.put_basket(basket, own, false);
+        self.put_basket(basket, own);
         if money.amount == 0 {
             self.begin_basket(Arc::clone(basket), held, None, changes);
             return no_seats();

@@ -22,8 +22,8 @@ use crate::command::work::{Context, Part};
 use crate::orders::basket_part::{Basket, BasketPart};
 use crate::orders::purchase::SourceKind;
 use crate::protocol::{Finding, Plan, Refusal};
+use crate::returns::BasketShare;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// After an abort, the buyer has this long to buy the remaining parts.
 const RETRY_MS: u64 = 300_000;
@@ -100,15 +100,14 @@ impl Part for BasketWork {
     }
 
     fn orders(&self, _plan: &Plan) -> Vec<(SaleId, OrderId)> {
-        let parts = self.basket.parts.iter();
-        parts.map(|part| (part.event, self.basket.order)).collect()
+        self.basket.parts.iter().map(|part| (part.event, self.basket.order)).collect()
     }
 
     fn prepare(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
         let own = self.basket.part(cx.actor)?;
         if !self.is_applied(sale, cx) && self.pinned(sale, own).is_none() {
             let held = sale.check_basket_part(&self.basket, own)?;
-            sale.put_basket(&self.basket, own, false);
+            sale.put_basket(&self.basket, own);
             sale.move_deadline(held, PINNED_MS, cx.changes);
         }
         Ok(())
@@ -117,7 +116,7 @@ impl Part for BasketWork {
     fn check_commit(&self, sale: &Sale, cx: &Context<'_>) -> Result<(), Rejection> {
         if self.is_applied(sale, cx) {
             Ok(())
-        } else if sale.after_sale_header().status == EventStatus::Cancelled {
+        } else if sale.is_event_cancelled() {
             Err(Rejection::EventCancelled)
         } else if sale.parked(self.basket.order).unwrap_or(0) != self.basket.total().amount {
             Err(Rejection::OrderDisputed)
@@ -143,9 +142,8 @@ impl Part for BasketWork {
     }
 
     fn is_applied(&self, sale: &Sale, cx: &Context<'_>) -> bool {
-        let order = sale.orders.get(self.basket.order);
-        order.is_some_and(|it| it.payment == self.reference())
-            && (self.basket.part(cx.actor)).is_ok_and(|own| sale.has_basket_order(&self.basket, own))
+        sale.orders.get(self.basket.order).is_some_and(|it| it.payment == self.reference())
+            && self.basket.part(cx.actor).is_ok_and(|own| sale.has_basket_order(&self.basket, own))
     }
 
     fn redo(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -153,7 +151,7 @@ impl Part for BasketWork {
             && let Some(name) = &self.charge
         {
             // The charge is a fact. It pins the hold, or else it is there to be refunded.
-            sale.record_charge(self.basket.order, (name, self.basket.total()), true, cx.changes)?;
+            sale.record_charge(self.basket.order, name, self.basket.total(), true, cx.changes)?;
         }
         // The tickets may get other codes than the lost ones, so this event sends them itself.
         self.sell(sale, cx, false)
@@ -161,8 +159,8 @@ impl Part for BasketWork {
 
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let order = self.basket.order;
-        let is_recalled = sale.is_recalled((cx.actor, order), (self.basket.first(), order));
-        if !self.is_applied(sale, cx) || is_recalled {
+        let (own, payer) = ((cx.actor, order), (self.basket.first(), order));
+        if !self.is_applied(sale, cx) || sale.is_recalled(own, payer) {
             return true;
         }
         if cx.is_coordinator() {
@@ -173,8 +171,7 @@ impl Part for BasketWork {
         let removal = sale.check_take_back(order, &[]);
         let is_cancelled = removal.map(|it| sale.refund(it, cx.changes)).is_ok();
         // No ticket is left here if all were exchanged.
-        let links = ((cx.actor, order), (self.basket.first(), order));
-        sale.recall_shares(links, 1, cx.changes) || is_cancelled
+        sale.recall_shares(own, payer, 1, cx.changes) || is_cancelled
     }
 }
 
@@ -210,15 +207,15 @@ impl BasketWork {
             sale.sell_parked(held, link, &reference, &others, cx.changes);
         } else {
             let provider = self.charge.as_ref().map(|it| it.provider);
-            let kind = if provider.is_some_and(|it| it.is(onsale_core::orders::Payment::BANK_TRANSFER)) {
+            let kind = if provider.is_some_and(|it| it.is(Payment::BANK_TRANSFER)) {
                 SourceKind::BankTransfer
             } else {
                 SourceKind::Provider
             };
-            let payer = ((basket.first(), order), kind);
-            sale.sell_for_share(held, (link, new), &reference, payer, own.total, cx.changes);
+            let share = BasketShare { payer: (basket.first(), order), kind, amount: own.total };
+            sale.sell_for_share(held, link, new, &reference, share, cx.changes);
         }
-        sale.put_basket(basket, own, shares_email);
+        sale.put_basket(basket, own).shares_email = shares_email;
         sale.forget_late_part(order);
         // After a loss of data, the exchange of this order may have been recapped before its purchase.
         sale.on_basket_part_sold(cx.changes);

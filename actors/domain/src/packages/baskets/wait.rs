@@ -18,7 +18,6 @@ use crate::command::Message;
 use crate::orders::basket_part::{Basket, BasketPart};
 use crate::orders::outbox::SlowPaymentStage;
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 /// The other holds outlast the first by this time, so that money which arrives at the last moment still finds them.
 pub(super) const MARGIN_MS: u64 = 60_000;
@@ -78,7 +77,7 @@ impl Sale {
     /// Has the first event of each waiting hold end its basket, because this event can no longer sell its part.
     pub(crate) fn withdraw_from_baskets(&mut self) {
         for (order, _) in Vec::from_iter(self.awaited_basket_parts()) {
-            if self.after_sale_header().status == EventStatus::Cancelled {
+            if self.is_event_cancelled() {
                 self.notify_payer(order, SlowPaymentStage::Cancelled);
             }
             self.withdraw_from_basket(order);
@@ -94,8 +93,7 @@ impl Sale {
     }
 
     pub(super) fn send_basket_update(&mut self, to: SaleId, basket: &Arc<Basket>, update: BasketUpdate) {
-        let basket = Arc::clone(basket);
-        self.send(to, Message::Basket { basket, update });
+        self.send(to, Message::Basket { basket: Arc::clone(basket), update });
     }
 
     pub(crate) fn receive_basket_update(
@@ -162,8 +160,8 @@ impl Sale {
         let held = self.check_basket_part(basket, own)?;
         if self.awaited_basket(own.hold).is_none() {
             let provider = ShortString::new(Payment::BANK_TRANSFER).unwrap_or_default();
-            self.check_slow_payment((basket.order, held.hold()), provider, None)?;
-            self.put_basket(basket, own, false);
+            self.check_slow_payment(basket.order, held.hold(), provider, None)?;
+            self.put_basket(basket, own);
             self.baskets_mut().waiting.insert(own.hold, basket.order);
         }
         // A hold's lifetime must fit in 32 bits.

@@ -6,7 +6,7 @@
 //!
 //! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
 //! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
-//! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
+//! is unsold, sold or cancelled.
 
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
@@ -25,8 +25,7 @@ impl Sale {
             SeasonStatus::Sold if season.is_returned() => return Err(Rejection::OrderCancelled),
             SeasonStatus::Sold => {}
         }
-        let round = season.round.checked_add(1);
-        let round = round.ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
+        let round = season.round.checked_add(1).ok_or(Rejection::TooMuchToKeep { max: u32::MAX })?;
         self.check_protocol_capacity()?;
         if by_tiers {
             self.pin_return(order, season.clone(), round)?;

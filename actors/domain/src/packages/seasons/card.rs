@@ -86,10 +86,9 @@ impl Sale {
     /// Returns the code that admits to all events of a season ticket. A ticket that was given away has none.
     pub fn season_code(&self, ticket: &Ticket) -> Option<String> {
         let first = self.card_issuer(ticket).filter(|_| !self.is_rotating_only(ticket.order))?;
-        let issuer = self.extensions.season_cards.issuers.get(&first)?;
+        let issuer = self.card_issuers().get(&first)?;
         let (order, place) = (ticket.order, ticket.number.place);
-        let card = issuer.cards.get(&(order, place));
-        let version = card.map_or((0, 0), |it| (it.reissued_ms, it.email_change));
+        let version = issuer.cards.get(&(order, place)).map_or((0, 0), |it| (it.reissued_ms, it.email_change));
         // The input has a fixed length, so a truncated hash with a secret prefix is a sound authenticator.
         let proof = hash_key((issuer.key?, ((order, place), version)).to_bytes()) >> 48;
         Some(format!("S{:032X}{place:04X}{proof:020X}", order.0))
@@ -122,7 +121,7 @@ impl Sale {
         let Some(season) = self.season(order).filter(|it| it.standing != SeasonStatus::Unsold) else {
             return BTreeSet::new();
         };
-        let issuer = self.extensions.season_cards.issuers.get(&season.terms.first);
+        let issuer = self.card_issuers().get(&season.terms.first);
         let peers = issuer.filter(|it| !it.is_local).into_iter().flat_map(|it| &it.peers);
         peers.chain(&season.others).chain([&season.terms.first]).copied().collect()
     }
@@ -130,9 +129,12 @@ impl Sale {
     /// Returns the first event of the season ticket whose card covers this ticket.
     fn card_issuer(&self, ticket: &Ticket) -> Option<SaleId> {
         let season = self.season(ticket.order)?;
-        let is_given = self.ticket_record(ticket.number).is_some_and(|it| it.is_given);
-        (self.has(Feature::SeasonCards) && season.standing == SeasonStatus::Sold && !is_given)
+        (self.has(Feature::SeasonCards) && season.standing == SeasonStatus::Sold && !self.is_given_away(ticket.number))
             .then_some(season.terms.first)
+    }
+
+    fn card_issuers(&self) -> &BTreeMap<SaleId, Issuer> {
+        &self.extensions.season_cards.issuers
     }
 
     fn issuer_mut(&mut self, first: SaleId) -> &mut Issuer {
@@ -142,8 +144,7 @@ impl Sale {
     }
 
     fn season_card(&self, first: SaleId, id: CardId) -> Card {
-        let issuer = self.extensions.season_cards.issuers.get(&first);
-        issuer.and_then(|it| it.cards.get(&id)).cloned().unwrap_or_default()
+        self.card_issuers().get(&first).and_then(|it| it.cards.get(&id)).cloned().unwrap_or_default()
     }
 
     /// In a season ticket's first event, makes sure that the others get the key.
@@ -152,7 +153,7 @@ impl Sale {
             return;
         };
         let (first, others) = (season.terms.first, BTreeSet::from_iter(season.others.clone()));
-        let known = self.extensions.season_cards.issuers.get(&first);
+        let known = self.card_issuers().get(&first);
         if known.is_none_or(|it| !it.peers.is_superset(&others)) {
             // Season tickets from before the upgrade get codes from the same key, so their events need it too.
             let all = self.seasons.iter().flat_map(|it| it.all());
@@ -168,22 +169,21 @@ impl Sale {
 
     /// Derives the key from the ticket secret and sends it, if this is the first event of any season ticket.
     pub(crate) fn send_season_key(&mut self) {
-        let mut issuers = self.extensions.season_cards.issuers.iter();
-        let Some((&first, issuer)) = issuers.find(|(_, it)| it.is_local) else {
+        let Some((&first, issuer)) = self.card_issuers().iter().find(|(_, it)| it.is_local) else {
             return;
         };
         let events = issuer.peers.clone();
         let key = self.ticket_secret().map(|secret| hash_key([&b"season cards"[..], &secret].concat()));
         self.issuer_mut(first).key = key;
         for peer in &events {
-            let events = events.clone();
-            self.send(*peer, Message::SeasonKey { key, events });
+            self.send(*peer, Message::SeasonKey { key, events: events.clone() });
         }
     }
 
     pub(crate) fn receive_season_key(
         &mut self,
-        (first, own): (SaleId, SaleId),
+        first: SaleId,
+        own: SaleId,
         key: Option<u128>,
         events: BTreeSet<SaleId>,
     ) {
@@ -228,7 +228,7 @@ impl Sale {
     }
 
     fn send_cards(&mut self, first: SaleId, cards: &[(CardId, Card)]) {
-        let peers = match self.extensions.season_cards.issuers.get(&first) {
+        let peers = match self.card_issuers().get(&first) {
             Some(issuer) if issuer.is_local || issuer.is_deleted => issuer.peers.clone(),
             _ => BTreeSet::from([first]),
         };
@@ -240,7 +240,7 @@ impl Sale {
     }
 
     /// Stores the changes even if the order is missing, because an import or a reinstatement may be about to add it.
-    pub(crate) fn receive_season_cards(&mut self, (first, own): (SaleId, SaleId), cards: Vec<(CardId, Card)>) {
+    pub(crate) fn receive_season_cards(&mut self, first: SaleId, own: SaleId, cards: Vec<(CardId, Card)>) {
         let mut changed = Vec::new();
         for (id, card) in cards {
             let old = self.season_card(first, id);
@@ -267,20 +267,20 @@ impl Sale {
         }
     }
 
-    fn apply_card(&mut self, first: SaleId, (order, place): CardId, is_reissued: bool) {
+    fn apply_card(&mut self, first: SaleId, id: CardId, is_reissued: bool) {
+        let (order, place) = id;
         let ticket = self.ticket_of(order, place).ok();
         let Some(ticket) = ticket.filter(|it| self.card_issuer(it) == Some(first)) else {
             return;
         };
-        let (card, number) = (self.season_card(first, (order, place)), ticket.number);
+        let (card, number) = (self.season_card(first, id), ticket.number);
         if is_reissued || card.reissued_ms > 0 && ticket.generation == 0 {
             self.replace_code(&ticket);
             // Only webhooks carry `Reissued`.
             let topic = if card.is_sent {
                 OutboxTopic::Reissued
             } else {
-                let cause = CodeChange::Replaced;
-                OutboxTopic::CodeChanged { place, cause }
+                OutboxTopic::CodeChanged { place, cause: CodeChange::Replaced }
             };
             self.notify(order, topic);
         }
@@ -302,7 +302,7 @@ impl Sale {
 
     pub(crate) fn restate_season_cards(&mut self) {
         self.send_season_key();
-        for first in Vec::from_iter(self.extensions.season_cards.issuers.keys().copied()) {
+        for first in Vec::from_iter(self.card_issuers().keys().copied()) {
             self.restate_cards_of(first);
         }
     }
@@ -318,7 +318,7 @@ impl Sale {
     }
 
     pub(crate) fn forget_card_peer(&mut self, peer: SaleId) {
-        for first in Vec::from_iter(self.extensions.season_cards.issuers.keys().copied()) {
+        for first in Vec::from_iter(self.card_issuers().keys().copied()) {
             let issuer = self.issuer_mut(first);
             issuer.peers.remove(&peer);
             if first == peer && !core::mem::replace(&mut issuer.is_deleted, true) {

@@ -12,7 +12,6 @@ use onsale_core::orders::DisputeStage;
 use onsale_core::price::sum;
 
 use crate::command::service::SeatsResult;
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::season_part::{DisputeStatus, Season, SeasonStatus};
 use crate::sale::Sale;
 
@@ -38,8 +37,7 @@ impl Sale {
         };
         if let Some(mut season) = self.season(order).filter(is_newer).cloned() {
             if season.dispute.status < status && season.standing == SeasonStatus::Sold {
-                self.mark_order_changed(order);
-                self.notify(order, OutboxTopic::PaymentChanged);
+                self.announce_payment_change(order);
             }
             season.dispute.status = season.dispute.status.max(status);
             season.dispute.announced = status;
@@ -47,7 +45,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn receive_season_refunds(&mut self, order: OrderId, (first, own): (SaleId, SaleId), amount: i64) {
+    pub(crate) fn receive_season_refunds(&mut self, order: OrderId, first: SaleId, own: SaleId, amount: i64) {
         if let Some(mut season) = self.season(order).filter(|it| it.terms.first == first).cloned() {
             season.final_refunds = vec![(own, amount)];
             self.put_season(order, season);

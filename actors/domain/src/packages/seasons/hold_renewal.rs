@@ -2,8 +2,6 @@
 //!
 //! An offer has one hold at a time. A new one replaces the last, unless that is being paid for.
 
-use std::sync::Arc;
-
 use onsale_core::change::Change;
 use onsale_core::hold_request::{HoldLine, PlaceHold};
 use onsale_core::ids::{BuyerId, HoldId, SeatRef};
@@ -22,7 +20,8 @@ impl Sale {
     pub(crate) fn hold_renewal(
         &mut self,
         request: &Request<'_>,
-        (hold, buyer): (HoldId, BuyerId),
+        hold: HoldId,
+        buyer: BuyerId,
         code: u128,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
@@ -66,13 +65,13 @@ impl Sale {
         let mut kept = Vec::from_iter(kept.map(|seat| SeatRun { section: seat.section, count: 1, first: seat.seat }));
         kept.sort_unstable_by_key(|run| (run.section, run.first));
         let done = self.with_house_seats(&SeatRuns::from_slice(&kept), changes, |sale, changes| {
-            let (terms, picked) = sale.with_open_entry_for(SaleAction::House, cmd, sale.now_ms, |sale, cmd| {
+            let (terms, (picked, price)) = sale.with_open_entry(SaleAction::House, cmd, sale.now_ms, |sale, cmd| {
                 let is_exempt = true;
                 sale.pick_cart(request, cmd, &CounterCart::default(), is_exempt, None)
             })?;
-            Ok(sale.hold_picked(request, cmd, terms, picked, changes))
+            Ok(sale.hold_picked(request, cmd, terms, picked, price, changes))
         })?;
-        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        let offers = self.renewal_offers_mut();
         if let Some(earlier) = offers.holds.insert(code, cmd.hold) {
             offers.orders.remove(&earlier);
         }
@@ -81,7 +80,7 @@ impl Sale {
     }
 
     pub(crate) fn is_kept_for_renewal(&self, seat: SeatRef) -> bool {
-        (self.purposes().iter()).any(|it| it.name == PURPOSE && it.contains(seat))
+        self.purposes().iter().any(|it| it.name == PURPOSE && it.contains(seat))
     }
 }
 

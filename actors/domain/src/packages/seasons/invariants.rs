@@ -15,7 +15,6 @@ use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage};
 use crate::sale::Sale;
 
 impl Sale {
-    /// Calls `report` with an invariant's name, whether it holds, and details for a failure.
     pub(crate) fn check_seasons(&self, report: &mut InvariantReporter<'_>) {
         // Check each record, and collect the expected contents of the indexes.
         let (mut pinned_holds, mut with_step, mut awaiting_coordinator) =
@@ -57,8 +56,7 @@ impl Sale {
         );
         report(
             "the indexes of unfinished season tickets match the records",
-            (self.seasons.iter())
-                .all(|it| it.with_step == with_step && it.awaiting_coordinator == awaiting_coordinator),
+            self.seasons.iter().all(|it| it.with_step == with_step && it.awaiting_coordinator == awaiting_coordinator),
             format!("{with_step:?} {awaiting_coordinator:?}"),
         );
     }

@@ -33,8 +33,7 @@ impl Sale {
         if event == first {
             self.refund_share(order, event, left);
         } else {
-            let shares = vec![(order, left)];
-            self.send(first, Message::SeasonShares { shares });
+            self.send(first, Message::SeasonShares { shares: vec![(order, left)] });
         }
     }
 
@@ -47,7 +46,7 @@ impl Sale {
             // the tickets. Returning them again refunds nothing more.
             let has_risen = season.standing == SeasonStatus::Sold
                 && !self.is_charged_back(order, season)
-                && (season.kept.iter()).any(|(event, kept)| *event == peer && *kept < left);
+                && season.kept.iter().any(|(event, kept)| *event == peer && *kept < left);
             if has_risen {
                 let orders = vec![(season.terms.first, order), (peer, order)];
                 self.report_discrepancy(SUBJECT, orders, Finding::Kept { peer });

@@ -10,11 +10,10 @@
 use onsale_core::change::Change;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::{Charge, Payee, Payment};
-use onsale_core::outcome::SeatRuns;
 use onsale_core::payment_reference::PaymentReference;
-use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::season_part::{Season, SeasonStatus, Share, Stage, Terms};
 use crate::sale::Sale;
@@ -81,11 +80,7 @@ impl Sale {
         self.note_payees(FundSource::Payment { order }, &payees);
         let is_over = season.kept.iter().all(|(_, share)| *share == 0);
         let now_ms = self.now_ms;
-        self.update_payment_and_draft(order, |orders| {
-            if let Ok(payments) = orders.payments_mut() {
-                payments.schedule_refund(order, amount, is_over, now_ms);
-            }
-        });
+        self.change_payments_and_draft(order, |payments| payments.schedule_refund(order, amount, is_over, now_ms));
         self.draft(Account::Clearing, amount);
         self.post(Cause::Return, order);
     }
@@ -108,21 +103,17 @@ impl Sale {
     }
 
     /// Cancels a charged-back season ticket, unless a round is in progress. Returns the seats released in this event.
-    pub(crate) fn revoke_if_charged_back(
-        &mut self,
-        order: OrderId,
-        changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn revoke_if_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) -> SeatsResult {
         let is_due = |season: &&Season| {
             season.standing == SeasonStatus::Sold && season.is_revocable() && self.is_charged_back(order, season)
         };
         let Some(season) = self.season(order).filter(is_due).cloned() else {
-            return Ok(SeatRuns::default());
+            return no_seats();
         };
         // Start a cancellation round and commit it at once (`true`). The money is gone, so no event may refuse.
         let round = season.round.saturating_add(1);
         let mut season = season.pinned_for(round, self.now_ms);
-        let seats = self.settle_part((order, &mut season), true, changes)?;
+        let seats = self.settle_part(order, &mut season, true, changes)?;
         season.stage = Stage::Decided;
         self.put_season(order, season);
         Ok(seats)

@@ -38,7 +38,7 @@ impl Sale {
         // A seat that has got a new holder since an earlier offer is no longer offered to the old one.
         let places = new.iter().flat_map(|it| &it.places).map(|(seat, _)| *seat);
         let offered = BTreeSet::from_iter(places.filter(|it| self.seating.is_seated(it.section)));
-        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        let offers = self.renewal_offers_mut();
         offers.all.retain(|code, offer| {
             offer.places.retain(|(seat, _)| !offered.contains(seat));
             !offer.places.is_empty() || offers.holds.contains_key(code)
@@ -50,8 +50,7 @@ impl Sale {
                 self.withdraw_renewal(code, changes);
             } else if !self.is_renewed(code) {
                 seats.extend(offer.places.iter().map(|(seat, _)| *seat));
-                let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
-                offers.all.insert(code, offer.clone());
+                self.renewal_offers_mut().all.insert(code, offer.clone());
             }
         }
         seats.retain(|seat| self.is_seat_available(*seat));
@@ -71,12 +70,11 @@ impl Sale {
         if self.is_renewed(code) || hold.is_some_and(|id| self.seating.hold(id).is_some()) {
             return;
         }
-        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        let offers = self.renewal_offers_mut();
         if let Some(hold) = offers.holds.remove(&code) {
             offers.orders.remove(&hold);
         }
-        let places = offers.all.remove(&code).map(|it| it.places);
-        for (seat, _) in places.unwrap_or_default() {
+        for (seat, _) in offers.all.remove(&code).map(|it| it.places).unwrap_or_default() {
             if self.is_kept_for_renewal(seat) {
                 // This is refused if staff have sold the seat.
                 let _sold = self.unblock_seats(&[seat], changes);

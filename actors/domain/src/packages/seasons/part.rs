@@ -14,11 +14,11 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Share, Stage};
 use crate::protocol::Refusal;
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ReversalReason};
+use crate::sale::after_sale::ReversalReason;
 
 impl Sale {
     /// Checks that a hold can become this event's part of a new season ticket.
@@ -49,15 +49,10 @@ impl Sale {
         self.check_unpinned_hold(hold, partner)?;
         self.check_no_exchange_into(order)?;
         self.check_no_basket_into(order)?;
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         self.check_checkout(held.hold())?;
         // A failed group purchase would cancel only this event's part.
-        let priced = self.price_of_hold(hold);
-        if priced.is_some_and(|priced| self.needs_group(&priced.price)) {
-            return Err(Rejection::GroupOpen);
-        }
+        self.check_needs_no_group(hold)?;
         self.check_season_capacity()?;
         Ok(held)
     }
@@ -122,21 +117,22 @@ impl Sale {
     /// Commits or aborts a pinned part, and records the result in `season`. Returns the seats sold or released.
     pub(crate) fn settle_part(
         &mut self,
-        (order, season): (OrderId, &mut Season),
+        order: OrderId,
+        season: &mut Season,
         commits: bool,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         let Stage::Pinned { since_ms, deadline_ms } = season.stage else {
-            return Ok(SeatRuns::default());
+            return no_seats();
         };
         // A cancellation: on commit, refund the part. An abort changes nothing.
         if season.round != PURCHASE_ROUND {
             let is_sold = season.standing == SeasonStatus::Sold;
             if !commits || !is_sold {
-                return Ok(SeatRuns::default());
+                return no_seats();
             }
             if season.is_return {
-                return Ok(self.return_part((order, season), since_ms, changes));
+                return Ok(self.return_part(order, season, since_ms, changes));
             }
             // A part is cancelled without having been pinned only when the payment was lost.
             let was_pinned = self.season(order).is_some_and(Season::is_pinned);
@@ -147,7 +143,7 @@ impl Sale {
             } else {
                 ReversalReason::Dispute
             };
-            return Ok(self.cancel_part((order, season), reason, changes));
+            return Ok(self.cancel_part(order, season, reason, changes));
         }
         // A purchase: sell the hold on commit, or restore its deadline on abort. The checks cannot fail, because the
         // pin protected both the hold and the order ID.
@@ -157,17 +153,17 @@ impl Sale {
             // The original deadline may have passed during the pin, and a live hold's deadline must be in the future.
             let soonest_ms = self.now_ms.saturating_add(1);
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
-            return Ok(SeatRuns::default());
+            return no_seats();
         }
         let new = self.orders.check_unplaced(order)?;
         season.standing = SeasonStatus::Sold;
         self.record_renewal(terms.hold, order);
         let Some(share) = season.share else {
-            let done = self.sell(held, (order, new), &terms.payment, changes);
+            let done = self.sell(held, order, new, &terms.payment, changes);
             self.apply_checkout(order);
             return Ok(done.seats);
         };
-        let seats = self.place_order(held, (order, new), &terms.payment, changes);
+        let seats = self.place_order(held, order, new, &terms.payment, changes);
         self.post_share(order, share);
         self.apply_checkout(order);
         Ok(seats)
@@ -176,12 +172,13 @@ impl Sale {
     /// Cancels and refunds a sold part, and records that in `season`. Returns the seats released.
     pub(super) fn cancel_part(
         &mut self,
-        (order, season): (OrderId, &mut Season),
+        order: OrderId,
+        season: &mut Season,
         reason: ReversalReason,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         season.standing = SeasonStatus::Cancelled;
-        let removal = self.check_removal(order, &[], Repricing::Keep).ok();
+        let removal = self.check_full_removal(order).ok();
         if reason == ReversalReason::Dispute {
             self.drop_refunds_on_hold(order, season);
         }
@@ -202,15 +199,15 @@ impl Sale {
         round: u32,
         refusal: Option<Refusal>,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         let is_open = |it: &&Season| it.is_coordinator() && it.round == round && it.is_pinned();
         let Some(mut season) = self.season(order).filter(is_open).cloned() else {
-            return Ok(SeatRuns::default());
+            return no_seats();
         };
         // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
         let (event, unpaid) = (season.terms.first, self.check_round_paid(order, &season).err());
         let refusal = unpaid.map(|why| Refusal { event, why }).or(refusal);
-        let seats = self.settle_part((order, &mut season), refusal.is_none(), changes)?;
+        let seats = self.settle_part(order, &mut season, refusal.is_none(), changes)?;
 
         if season.standing != SeasonStatus::Sold {
             let amount = season.take_shares();
@@ -230,15 +227,9 @@ impl Sale {
     }
 
     /// Ends a round in the first event, once all events have settled.
-    pub(crate) fn finish_round(
-        &mut self,
-        order: OrderId,
-        round: u32,
-        changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn finish_round(&mut self, order: OrderId, round: u32, changes: &mut Vec<Change>) -> SeatsResult {
         let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
         if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
-            // `Settled` means that no purchase or cancellation is in progress.
             season.stage = Stage::Settled;
             self.put_season(order, season);
         }

@@ -29,14 +29,15 @@ impl Sale {
         let local = self.orders.owed_for(hold).ok_or(Rejection::NoPrices)?;
         // No price may be negative, the total must be positive, and the first price must be that of this event's hold.
         let add = |sum: i64, price: &i64| sum.checked_add(*price).filter(|_| *price >= 0);
-        let amount = (prices.iter().try_fold(0, add))
+        let amount = prices
+            .iter()
+            .try_fold(0, add)
             .filter(|total| *total > 0 && prices.first() == Some(&local.amount))
             .ok_or(Rejection::SeasonPriceDiffers)?;
         self.orders.check_payment_capacity()?;
-        let parts = parts.to_vec();
-        let deal = Some(Box::new(Deal::AcrossEvents { parts }));
+        let deal = Some(Box::new(Deal::AcrossEvents { parts: parts.to_vec() }));
         // Reject a bank transfer, which would lock all the events for days.
-        self.check_slow_payment((order, held.hold()), provider, deal.as_deref())?;
+        self.check_slow_payment(order, held.hold(), provider, deal.as_deref())?;
 
         self.changing = true;
         let (hold, money) = (held.hold(), Money { amount, ..local });

@@ -2,14 +2,12 @@
 
 use onsale_core::ids::{HoldId, OrderId, SeatRef};
 use onsale_core::rejection::{Phase, Rejection};
-use onsale_core::stored;
-use onsale_core::stored::Stored;
+use onsale_core::{stored, stored_empty};
 
 use super::renewal::{BATCH_MAX, Offer, Period};
 use crate::event::queries::EventQuery;
 use crate::orders::season_part::{Season, SeasonStatus};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 pub struct GetOverview;
 
@@ -22,13 +20,7 @@ pub struct Overview {
     pub renewed: u32,
 }
 
-impl Stored for GetOverview {
-    fn put(&self, _: &mut Vec<u8>) {}
-
-    fn take(_: &mut &[u8]) -> Option<Self> {
-        Some(GetOverview)
-    }
-}
+stored_empty!(GetOverview);
 
 stored!(Overview: is_over shows_season_code renewal offered renewed);
 
@@ -39,7 +31,7 @@ impl EventQuery for GetOverview {
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Overview, Rejection> {
         let offers = &sale.extensions.renewals.offers;
         Ok(Overview {
-            is_over: sale.phase() == Phase::Closed || sale.after_sale_header().status == EventStatus::Cancelled,
+            is_over: sale.phase() == Phase::Closed || sale.is_event_cancelled(),
             shows_season_code: sale.options().shows_season_code,
             renewal: offers.period.clone(),
             offered: offers.all.len() as u32,
@@ -131,8 +123,7 @@ impl EventQuery for FindUnavailable {
     fn run(&self, sale: &Sale, _now_ms: u64) -> Result<Vec<SeatRef>, Rejection> {
         let period = &sale.extensions.renewals.offers.period;
         let open = self.offers.iter().filter(|it| !sale.is_renewed(period.code(it.order)));
-        let seats = open.flat_map(|it| &it.places).map(|(seat, _)| *seat);
-        Ok(Vec::from_iter(seats.filter(|seat| {
+        Ok(Vec::from_iter(open.flat_map(|it| &it.places).map(|(seat, _)| *seat).filter(|seat| {
             sale.seating.is_seated(seat.section) && !sale.is_seat_available(*seat) && !sale.is_kept_for_renewal(*seat)
         })))
     }

@@ -10,6 +10,7 @@ use std::sync::Arc;
 
 use onsale_core::change::Change;
 use onsale_core::digest::hash_key;
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, SaleId, SeatRef};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
@@ -166,7 +167,7 @@ impl Sale {
 
     pub(crate) fn receive_revoked_renewal_codes(&mut self, email_changes: &[(OrderId, u32)]) {
         self.changing = true;
-        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        let offers = self.renewal_offers_mut();
         for &(order, count) in email_changes {
             let known = offers.email_changes.entry(order).or_default();
             *known = count.max(*known);
@@ -202,7 +203,7 @@ impl Sale {
 
     /// Marks the offers that reinstated orders have accepted.
     pub fn reinstate_renewals(&mut self, recorded: &Renewals, changed: &BTreeSet<OrderId>) {
-        let offers = Arc::make_mut(&mut self.extensions.renewals.offers);
+        let offers = self.renewal_offers_mut();
         for (code, hold) in &recorded.offers.holds {
             let order = recorded.offers.orders.get(hold).copied().flatten();
             if order.is_some_and(|it| changed.contains(&it)) && offers.all.contains_key(code) {
@@ -213,5 +214,29 @@ impl Sale {
         if !self.extensions.renewals.kept_standing.is_empty() {
             self.count_kept_standing();
         }
+    }
+
+    /// Counts the standing places of the offers that have not been accepted. They cannot be blocked like seats, so
+    /// `event::kept_standing` makes other holds leave enough of them.
+    pub(crate) fn count_kept_standing(&mut self) {
+        if !self.has(Feature::KeptStandingPlaces) {
+            return;
+        }
+        let (offers, mut kept) = (&self.extensions.renewals.offers, BTreeMap::<u16, u32>::new());
+        let is_accepted = |code| offers.holds.get(code).and_then(|hold| *offers.orders.get(hold)?).is_some();
+        for (code, offer) in &offers.all {
+            let mut standing = offer.places.iter().filter(|(seat, _)| !self.seating.is_seated(seat.section)).peekable();
+            if standing.peek().is_some() && !is_accepted(code) {
+                for (seat, _) in standing {
+                    let count = kept.entry(seat.section).or_default();
+                    *count = count.saturating_add(1);
+                }
+            }
+        }
+        self.extensions.renewals.kept_standing = Arc::new(kept);
+    }
+
+    pub(super) fn renewal_offers_mut(&mut self) -> &mut Offers {
+        Arc::make_mut(&mut self.extensions.renewals.offers)
     }
 }

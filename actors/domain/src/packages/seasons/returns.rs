@@ -9,7 +9,6 @@ use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
 use crate::orders::season_part::{Season, SeasonStatus, Stage};
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
 
@@ -34,7 +33,7 @@ impl Sale {
     ) -> Option<SeatRuns> {
         let round = season.round.checked_add(1)?;
         let mut season = Season { is_return: true, ..season.pinned_for(round, self.now_ms) };
-        let seats = self.return_part((order, &mut season), at_ms, changes);
+        let seats = self.return_part(order, &mut season, at_ms, changes);
         season.stage = Stage::Decided;
         self.put_season(order, season);
         Some(seats)
@@ -43,13 +42,14 @@ impl Sale {
     /// Takes back a part under the tiers that applied at `at_ms`, and records its share in `season`.
     pub(super) fn return_part(
         &mut self,
-        (order, season): (OrderId, &mut Season),
+        order: OrderId,
+        season: &mut Season,
         at_ms: u64,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         // The return is decided. If this event could refuse it by now, it refunds in full, as a cancellation would.
         let removal = self.check_return(order, &[], season.terms.partner, at_ms);
-        let removal = removal.or_else(|_| self.check_removal(order, &[], Repricing::Keep)).ok();
+        let removal = removal.or_else(|_| self.check_full_removal(order)).ok();
         let freed = removal.map(|removal| self.refund(removal.with_reason(ReversalReason::Requested), changes));
         season.share = self.season(order).and_then(|it| it.share);
         freed.unwrap_or_default()

@@ -18,7 +18,7 @@ use crate::orders::season_part::{DisputeStatus, PURCHASE_ROUND, Season, SeasonSt
 use crate::orders::till::{Purpose, Tender};
 use crate::protocol::{Finding, Plan, Refusal, Status, Transaction};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ReversalReason};
+use crate::sale::after_sale::ReversalReason;
 
 pub(super) const SUBJECT: &str = "season ticket";
 
@@ -56,7 +56,7 @@ pub struct Purchase {
 }
 
 /// How a clerk was paid, and how much for each event.
-type CounterSale<'a> = (&'a Tender, &'a [(SaleId, i64)]);
+type CounterShares<'a> = (&'a Tender, &'a [(SaleId, i64)]);
 
 stored!(Round: order number terms goal);
 stored!(Goal: 1 Buy { purchase }, 2 Cancel, 3 Revoke { status }, 4 Return);
@@ -64,7 +64,12 @@ stored!(Purchase: seats charge shares tender);
 
 impl Sale {
     /// Begins the transaction for the first event's current round. If that is decided already, so is the transaction.
-    pub(crate) fn begin_round(&mut self, order: OrderId, counter: Option<CounterSale<'_>>, changes: &mut Vec<Change>) {
+    pub(crate) fn begin_round(
+        &mut self,
+        order: OrderId,
+        counter: Option<CounterShares<'_>>,
+        changes: &mut Vec<Change>,
+    ) {
         let Some(season) = self.season(order).cloned() else {
             return;
         };
@@ -86,7 +91,7 @@ impl Sale {
         }
     }
 
-    fn round_goal(&self, order: OrderId, season: &Season, counter: Option<CounterSale<'_>>) -> Goal {
+    fn round_goal(&self, order: OrderId, season: &Season, counter: Option<CounterShares<'_>>) -> Goal {
         let placed = self.order(order);
         if season.round != PURCHASE_ROUND {
             // A test-mode reset refunds the payment and deletes the order.
@@ -101,7 +106,7 @@ impl Sale {
             };
         }
         let sold = placed.map(|it| it.seats.as_slice().to_vec());
-        let held = (self.hold(season.terms.hold)).map(|it| it.seats.as_slice().to_vec());
+        let held = self.hold(season.terms.hold).map(|it| it.seats.as_slice().to_vec());
         let charge = self.payment(order).and_then(|payment| {
             let charge = payment.paying_charge()?;
             let (provider, reference) = (payment.provider_of(charge), charge.reference.clone());
@@ -172,7 +177,7 @@ impl Part for Round {
         // After a loss of data, a committed round can reuse the number of an aborted one. It must still be sent.
         let record = sale.protocol().transaction(cx.id);
         let is_aborted = record.is_some_and(|it| matches!(it.status, Status::Aborted { .. }));
-        if (self.record(sale)).is_some_and(|it| it.refusal.is_some() || !is_aborted) {
+        if self.record(sale).is_some_and(|it| it.refusal.is_some() || !is_aborted) {
             let _seats = sale.finish_round(self.order, self.number, cx.changes);
         }
     }
@@ -209,7 +214,7 @@ impl Part for Round {
     fn undo(&self, sale: &mut Sale, cx: &mut Context<'_>, _refusal: Refusal) -> bool {
         let is_sold = |it: &&Season| self.is_purchase() && it.standing == SeasonStatus::Sold;
         if let Some(mut season) = self.record(sale).filter(is_sold).cloned() {
-            sale.cancel_part((self.order, &mut season), ReversalReason::Imposed, cx.changes);
+            sale.cancel_part(self.order, &mut season, ReversalReason::Imposed, cx.changes);
             let amount = season.take_shares();
             sale.repay_season(self.order, &season, amount);
             sale.put_season(self.order, season);
@@ -235,7 +240,7 @@ impl Round {
         if let Work::Season(round) = &transaction.plan.work { Some(round) } else { None }
     }
 
-    fn counter_sale(&self) -> Option<CounterSale<'_>> {
+    fn counter_sale(&self) -> Option<CounterShares<'_>> {
         let Goal::Buy { purchase } = &self.goal else {
             return None;
         };
@@ -252,7 +257,7 @@ impl Round {
     }
 
     fn pinned<'a>(&self, sale: &'a Sale) -> Option<&'a Season> {
-        (self.record(sale)).filter(|it| it.is_pinned() && it.round == self.number)
+        self.record(sale).filter(|it| it.is_pinned() && it.round == self.number)
     }
 
     fn pin(&self, sale: &mut Sale, cx: &mut Context<'_>) -> Result<(), Rejection> {
@@ -285,7 +290,7 @@ impl Round {
         held: CheckedHold,
     ) -> Result<(), Rejection> {
         let share = purchase.shares.iter().find(|(event, _)| *event == cx.actor);
-        let paid = (share.zip(purchase.charge.as_ref())).map(|(&(_, amount), &(_, money))| Money { amount, ..money });
+        let paid = share.zip(purchase.charge.as_ref()).map(|(&(_, amount), &(_, money))| Money { amount, ..money });
         sale.check_same_hold(&held, &purchase.seats, paid)?;
 
         let mut season = Season::unsold(self.terms.clone());
@@ -347,7 +352,7 @@ impl Round {
             // This precedes the decision, because the reason for a cancellation depends on it.
             sale.announce_dispute(self.order);
         } else {
-            sale.settle_part((self.order, &mut season), refusal.is_none(), cx.changes)?;
+            sale.settle_part(self.order, &mut season, refusal.is_none(), cx.changes)?;
             season.stage = Stage::Settled;
             sale.put_season(self.order, season);
         }
@@ -362,11 +367,11 @@ impl Round {
             && let Some((name, money)) = &purchase.charge
         {
             // The charge is a fact. It pins the hold, or else it is there to be refunded.
-            sale.record_charge(order, (name, *money), true, cx.changes)?;
+            sale.record_charge(order, name, *money, true, cx.changes)?;
             return self.pinned(sale).map(|_| ()).ok_or(Rejection::HoldExpired);
         }
         // Its cancellation can arrive first, if that was still queued when the data was lost.
-        let committed = (sale.protocol().closed.values()).filter(|it| it.status == Status::Committed);
+        let committed = sale.protocol().closed.values().filter(|it| it.status == Status::Committed);
         let is_cancelled =
             committed.filter_map(Round::of).any(|it| it.order == order && it.terms == self.terms && !it.is_purchase());
         if is_cancelled {
@@ -375,9 +380,7 @@ impl Round {
         if sale.season(order) != self.record(sale) {
             return Err(Rejection::OrderIdInUse);
         }
-        if sale.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        sale.check_not_cancelled()?;
         let held = sale.seating.check_hold(hold, partner)?;
         sale.check_unpinned_checkout(hold, order, partner)?;
         sale.orders.check_no_open_payment(hold)?;
@@ -392,7 +395,7 @@ impl Round {
         let mut season = self.record(sale).ok_or(Rejection::UnknownOrder)?.clone();
         // A cancellation proves that the purchase was committed.
         if season.round == PURCHASE_ROUND {
-            sale.settle_part((order, &mut season), true, cx.changes)?;
+            sale.settle_part(order, &mut season, true, cx.changes)?;
         }
         if season.standing == SeasonStatus::Unsold {
             return Err(Rejection::UnknownOrder);
@@ -404,10 +407,10 @@ impl Round {
         };
         season.is_return = self.goal == Goal::Return && season.standing == SeasonStatus::Sold;
         if season.is_return {
-            sale.return_part((order, &mut season), sale.now_ms, cx.changes);
+            sale.return_part(order, &mut season, sale.now_ms, cx.changes);
         } else {
             if season.standing == SeasonStatus::Sold {
-                sale.cancel_part((order, &mut season), reason, cx.changes);
+                sale.cancel_part(order, &mut season, reason, cx.changes);
             }
             let amount = season.take_shares();
             sale.repay_season(order, &season, amount);

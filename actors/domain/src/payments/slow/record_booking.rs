@@ -24,11 +24,12 @@ impl Sale {
     pub(crate) fn record_booking(
         &mut self,
         payment: &Payment,
-        booking: (&ChargeName, Money),
+        name: &ChargeName,
+        money: Money,
         booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        let done = self.count_booking(payment, booking, booked_on, changes)?;
+        let done = self.count_booking(payment, name, money, booked_on, changes)?;
         self.update_slow_payment_wait(payment.order, payment.is_processing(), changes);
         Ok(self.done(0, done.seats))
     }
@@ -36,7 +37,8 @@ impl Sale {
     fn count_booking(
         &mut self,
         payment: &Payment,
-        (name, money): (&ChargeName, Money),
+        name: &ChargeName,
+        money: Money,
         booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
@@ -69,23 +71,20 @@ impl Sale {
         let was_in_time = payment.awaits_statement(self.now_ms) && booked_on.is_some_and(|day| payment.is_in_time(day));
         if !payment.is_processing() && !was_in_time {
             // No seats are waiting for this money any more.
-            self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
+            self.store_unused_charge(order, name, money, ChargeDisposition::Owed);
         } else if excess < 0 && was_in_time {
             self.owe_instalments(order, &first, money_of(total));
         } else if excess < 0 {
-            let instalments = (money_of(total), ChargeDisposition::Unmatched);
-            self.store_unused_charge(order, &first, instalments);
+            self.store_unused_charge(order, &first, money_of(total), ChargeDisposition::Unmatched);
             self.notify_payer(order, SlowPaymentStage::Underpaid);
         } else {
             if let Some(expired) = payment.lapsed.as_ref().filter(|_| late.is_some()) {
                 self.await_shared(payment.hold, &expired.price)?;
-                self.store_unused_charge(order, &first, (before, ChargeDisposition::Unmatched));
+                self.store_unused_charge(order, &first, before, ChargeDisposition::Unmatched);
             }
-            let done = self.apply_charge(order, &first, payment.money, false, changes)?;
-            seats = done.seats;
+            seats = self.apply_charge(order, &first, payment.money, false, changes)?.seats;
             if excess > 0 {
-                let owed = (money_of(excess), ChargeDisposition::Owed);
-                self.store_unused_charge(order, &excess_name, owed);
+                self.store_unused_charge(order, &excess_name, money_of(excess), ChargeDisposition::Owed);
             }
         }
         self.change_payment(order, |payment| {
@@ -98,7 +97,7 @@ impl Sale {
 
     /// Owes back the instalments of a transfer that is no longer awaited.
     pub(crate) fn owe_instalments(&mut self, order: OrderId, name: &ChargeName, money: Money) {
-        self.store_unused_charge(order, name, (money, ChargeDisposition::Owed));
+        self.store_unused_charge(order, name, money, ChargeDisposition::Owed);
         self.change_payment(order, |payment| {
             if let Some(details) = payment.details.as_mut().filter(|it| it.counts_booking_day) {
                 details.owed_instalments = Some(name.reference.clone());
@@ -112,11 +111,13 @@ impl Sale {
         &mut self,
         order: OrderId,
         name: &ChargeName,
-        charge: (Money, ChargeDisposition),
+        money: Money,
+        disposition: ChargeDisposition,
     ) {
         self.changing = true;
         let now = self.now_ms;
-        let _unplaced = self.update_payment_and_draft(order, |it| it.record_charge(order, name, charge, now));
+        let _unplaced =
+            self.update_payment_and_draft(order, |it| it.record_charge(order, name, money, disposition, now));
         self.post(Cause::Stray, order);
     }
 }

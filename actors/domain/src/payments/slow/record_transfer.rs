@@ -12,7 +12,7 @@ use onsale_core::stored::Stored as _;
 use crate::command::service::{SeatsResult, check_len, no_seats};
 use crate::money::ledger::{Account, Cause, Custodian, HolderId};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, ROWS_MAX, TEXT_MAX};
+use crate::sale::after_sale::{ROWS_MAX, TEXT_MAX};
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Transfer {
@@ -94,7 +94,7 @@ impl Sale {
         };
         if sold_voucher.is_some() {
             check_len(reference.len(), TEXT_MAX)?;
-            if self.after_sale_header().status == EventStatus::Cancelled {
+            if self.is_event_cancelled() {
                 return Err(Rejection::EventCancelled);
             }
         }

@@ -52,8 +52,7 @@ impl Sale {
         // Discard any earlier contact.
         self.take_reservation_contact(id);
         let origin = Origin::Checkout { order: OrderId(id.0), hold: Some(id), place: None, group: 0 };
-        let by_staff = true;
-        self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
+        self.store_staff_envelope(partner, origin, contact);
         Ok(self.move_deadline(held, until_ms, changes))
     }
 

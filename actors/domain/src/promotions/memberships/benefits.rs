@@ -95,7 +95,7 @@ impl Sale {
 
     /// Counts the tickets whose type or discount is for members only.
     fn member_tickets_in(&self, price: &Price) -> u32 {
-        let Some(list) = self.orders.prices().and_then(|it| it.list(price.version)).map(|it| &it.list) else {
+        let Some(list) = self.orders.list_of(price) else {
             return 0;
         };
         let by_type = (0..=u16::MAX).zip(&price.tickets).filter(|(_, ticket)| {
@@ -122,7 +122,7 @@ impl Sale {
             match self.member_claim(hold).and_then(|it| it.order) {
                 Some(order) => orders.extend(self.exchange_family(order)),
                 None if Some(hold) == except => {}
-                None => prices.extend(self.orders.prices().and_then(|it| it.hold_price(hold))),
+                None => prices.extend(self.orders.hold_price(hold)),
             }
         }
         prices.extend(orders.into_iter().filter(|it| self.is_paid(*it)).filter_map(|it| self.orders.price_of(it)));

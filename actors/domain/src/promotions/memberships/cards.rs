@@ -7,6 +7,7 @@ use onsale_core::check_in::Reason;
 use onsale_core::digest::hash_key;
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
+use onsale_core::product::Product;
 use onsale_core::stored;
 use onsale_core::stored::Stored as _;
 use onsale_core::ticket::{Ticket, TicketNumber};
@@ -155,7 +156,7 @@ impl Sale {
     }
 
     /// Describes what a ticket is for. A card has a period of its own.
-    pub fn product_of_ticket(&self, ticket: &Ticket) -> onsale_core::product::Product<'_> {
+    pub fn product_of_ticket(&self, ticket: &Ticket) -> Product<'_> {
         let mut product = self.product_of_type(ticket.place.section, self.ticket_class(ticket).kind);
         if let Some((plan, period)) = self.membership_plan().zip(self.card_period(ticket)) {
             let (from_ms, until_ms) = plan.bounds_ms(period);
@@ -178,8 +179,7 @@ impl Sale {
     }
 
     fn day_ends_ms(&self, last: Day) -> u64 {
-        let plan = self.membership_plan().filter(|_| last > 0);
-        plan.map_or(0, |it| it.bounds_ms(Period { first: last, last }).1)
+        self.membership_plan().filter(|_| last > 0).map_or(0, |it| it.bounds_ms(Period { first: last, last }).1)
     }
 
     pub fn member_card(&self, ticket: &Ticket, now_ms: u64) -> Option<Card> {

@@ -3,11 +3,11 @@
 use onsale_core::stored;
 
 use super::Plan;
+use crate::event::schedule::DAY_MS;
 
 /// Days since 1 January 1970.
 pub type Day = u16;
 
-const DAY_MS: u64 = 86_400_000;
 const MONTHS_MAX: u16 = 1_200;
 
 /// Both days are included.

@@ -10,8 +10,7 @@ use crate::sale::Sale;
 impl Sale {
     /// Returns when the presale ends, or 0 if the event has none.
     pub fn presale_until_ms(&self) -> u64 {
-        let list = self.orders.prices().and_then(|it| it.list(it.version()));
-        list.map_or(0, |it| it.list.presale_until_ms)
+        self.orders.prices().and_then(|it| it.list(it.version())).map_or(0, |it| it.list.presale_until_ms)
     }
 
     /// Returns whether these options ask for a season ticket of an event that has a presale.
@@ -35,8 +34,8 @@ impl Sale {
         {
             return Ok(());
         }
-        let list = self.orders.prices().and_then(|it| it.list(price.version)).ok_or(Rejection::NoPrices)?;
-        let needs_code = |kind: u16| list.list.types.get(usize::from(kind)).is_some_and(|it| it.audience.needs_code());
+        let list = self.orders.list_of(price).ok_or(Rejection::NoPrices)?;
+        let needs_code = |kind: u16| list.types.get(usize::from(kind)).is_some_and(|it| it.audience.needs_code());
         match price.tickets.iter().find(|ticket| !needs_code(ticket.kind)) {
             Some(ticket) => Err(Rejection::TicketTypeNotOnSale { ticket_type: ticket.kind }),
             None => Ok(()),

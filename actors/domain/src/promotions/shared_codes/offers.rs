@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 pub use accounts::{Account, Offer};
 pub(crate) use accounts::{Cause, Outbox};
+use onsale_core::collections::collect_map;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
@@ -42,7 +43,7 @@ impl Offers {
     pub fn changes_until(&self, later: &Offers) -> Vec<String> {
         let versions =
             |offers: &Offers, id: &Serial| offers.all.get(id).map(|it| (it.current.version, it.added.version));
-        let both = BTreeMap::from_iter(self.all.iter().chain(&later.all));
+        let both = collect_map(self.all.iter().chain(&later.all));
         let changed = both.into_iter().filter(|(id, _)| versions(self, id) != versions(later, id));
         Vec::from_iter(changed.map(|(_, offer)| {
             let name = &offer.current.terms.target.id;

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use onsale_core::collections::collect_map;
 use onsale_core::ids::{HoldId, OrderId, SaleId};
 use onsale_core::orders::Prices;
 use onsale_core::promo_codes::shared::{Amounts, Counter, Terms, add, amount_of};
@@ -89,7 +90,7 @@ impl Share {
         let counters = prices.counters(prices.codes.in_use(target));
         let counters = counters.chain(self.moved.keys().cloned());
         let all = counters.map(|counter| (counter.clone(), self.used(prices, &counter)));
-        all.filter(|(_, used)| *used != 0).collect()
+        collect_map(all.filter(|(_, used)| *used != 0))
     }
 }
 
@@ -193,8 +194,7 @@ impl Sale {
 
     /// Returns the organiser, ID and terms of each offer that covers this event.
     pub fn shared_offers(&self) -> impl Iterator<Item = (SaleId, Serial, &Terms)> {
-        let shares = self.extensions.shares.all.iter();
-        shares.map(|((organiser, id), share)| (*organiser, *id, &share.current.terms))
+        self.extensions.shares.all.iter().map(|((organiser, id), share)| (*organiser, *id, &share.current.terms))
     }
 
     /// Runs `work`, and keeps counting the uses of shared codes that it releases from an order.
@@ -242,7 +242,7 @@ impl Sale {
         let Some((share, prices)) = self.share(id).zip(self.orders.prices()) else {
             return;
         };
-        let used = Amounts::from_iter(prices.counters(codes.iter()).filter_map(|counter| {
+        let used = collect_map(prices.counters(codes.iter()).filter_map(|counter| {
             let used = share.used(prices, &counter);
             (used != amount_of(&share.reported, &counter)).then_some((counter, used))
         }));

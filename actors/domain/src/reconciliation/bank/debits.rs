@@ -1,4 +1,4 @@
-//! Tells events of the debits that wait for a decision, so that they suspend the tickets of a reversed transfer.
+//! Finds the debits that wait for a decision, so that events can suspend the tickets of a reversed transfer.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -7,8 +7,6 @@ use onsale_core::features::Feature;
 use onsale_core::orders::Money;
 
 use super::{Book, Booking, EventOrder, Key, Reason};
-use crate::command::Message;
-use crate::sale::Sale;
 
 impl Book {
     fn bookings_of(&self, order: EventOrder) -> impl Iterator<Item = &Arc<Booking>> {
@@ -16,7 +14,7 @@ impl Book {
     }
 
     /// Returns what each undecided debit would take from an order.
-    fn open_debits(&self, order: EventOrder) -> Vec<Money> {
+    pub(super) fn open_debits(&self, order: EventOrder) -> Vec<Money> {
         let part = |debit: &Arc<Booking>| {
             let amount = if debit.orders == [order] {
                 debit.unassigned().saturating_neg()
@@ -36,23 +34,19 @@ impl Book {
         });
         open.filter_map(part).collect()
     }
-}
 
-impl Sale {
     /// Returns those orders of some bookings for which the book has or had a debit.
-    pub(crate) fn debited_orders<'a>(&self, bookings: impl Iterator<Item = &'a Arc<Booking>>) -> BTreeSet<EventOrder> {
-        let Some(organiser) = self.organiser().filter(|_| self.has(Feature::SuspendedTickets)) else {
+    pub(super) fn debited_orders<'a>(
+        &self,
+        bookings: impl Iterator<Item = &'a Arc<Booking>>,
+        level: u32,
+    ) -> BTreeSet<EventOrder> {
+        if !Feature::SuspendedTickets.is_active_at(level) {
             return BTreeSet::new();
-        };
-        let stored = bookings.filter_map(|it| organiser.bank.get(it.number));
-        let mut orders = BTreeSet::from_iter(stored.flat_map(|it| it.all_orders()));
-        orders.retain(|order| organiser.bank.bookings_of(*order).any(|it| it.money.amount < 0));
-        orders
-    }
-
-    pub(crate) fn send_open_debits(&mut self, order: EventOrder) {
-        if let Some(debits) = self.organiser().map(|it| it.bank.open_debits(order)) {
-            self.send(order.0, Message::OpenDebits { order: order.1, debits });
         }
+        let stored = bookings.filter_map(|it| self.get(it.number));
+        let mut orders = BTreeSet::from_iter(stored.flat_map(|it| it.all_orders()));
+        orders.retain(|order| self.bookings_of(*order).any(|it| it.money.amount < 0));
+        orders
     }
 }

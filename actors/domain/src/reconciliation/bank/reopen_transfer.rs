@@ -58,7 +58,7 @@ impl Sale {
             it.details.get_or_insert_default().wait = WaitStage::Running { remind_at_ms: None };
         });
         if let Some((name, money)) = earlier {
-            self.store_unused_charge(payment.order, &name, (money, ChargeDisposition::Unmatched));
+            self.store_unused_charge(payment.order, &name, money, ChargeDisposition::Unmatched);
         }
         Ok(())
     }

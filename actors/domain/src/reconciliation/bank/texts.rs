@@ -18,7 +18,7 @@ impl Sale {
         for (id, text) in texts {
             // The booking stands without a text that the vault refuses.
             if self.vault.booking_text(*id).is_none() && self.vault.check_new(text).is_ok() {
-                self.store_envelope((PartnerId(0), true), Origin::Booking { id: *id }, text, None, Vec::new());
+                self.store_staff_envelope(PartnerId(0), Origin::Booking { id: *id }, text);
             }
         }
     }

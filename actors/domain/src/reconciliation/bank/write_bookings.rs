@@ -12,6 +12,7 @@ use crate::command::Message;
 use crate::command::service::{SeatsResult, check_len, no_seats};
 use crate::payments::slow::transfer::Transfer;
 use crate::reconciliation::bank::{Booking, CHANGED, Share, Texts};
+use crate::returns::ManualRefund;
 use crate::sale::Sale;
 
 const BOOKINGS_MAX: usize = 1_000;
@@ -34,16 +35,17 @@ impl Sale {
         }
         self.check_protocol_capacity()?;
 
-        let now_ms = self.now_ms;
+        let (now_ms, level) = (self.now_ms, self.level);
         // A debit may stop naming an order.
-        let mut debited = self.debited_orders(bookings.iter());
-        Arc::make_mut(&mut self.organiser_mut()?.bank).write(bookings, now_ms);
+        let mut debited = book.debited_orders(bookings.iter(), level);
+        let book = Arc::make_mut(&mut self.organiser_mut()?.bank);
+        book.write(bookings, now_ms);
+        debited.extend(book.debited_orders(bookings.iter(), level));
         self.store_booking_texts(texts);
         for booking in bookings {
             self.send_booking(booking);
         }
         // These follow the shares, so the tickets of an accepted reversal never admit in between.
-        debited.extend(self.debited_orders(bookings.iter()));
         for order in debited {
             self.send_open_debits(order);
         }
@@ -52,14 +54,15 @@ impl Sale {
 
     pub(crate) fn receive_bank_share(
         &mut self,
-        (from, id): (SaleId, u128),
+        from: SaleId,
+        id: u128,
         currency: [u8; 3],
         share: Share,
         booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) {
         let money = Money { currency, amount: share.amount };
-        if self.count_share(share.order.1, (&share.name, money), booked_on, changes).is_none() {
+        if self.count_share(share.order.1, &share.name, money, booked_on, changes).is_none() {
             self.send(from, Message::BankShareRefused { id, share });
         }
     }
@@ -67,7 +70,8 @@ impl Sale {
     fn count_share(
         &mut self,
         order: OrderId,
-        (name, money): (&str, Money),
+        name: &str,
+        money: Money,
         booked_on: Option<u32>,
         changes: &mut Vec<Change>,
     ) -> Option<()> {
@@ -79,14 +83,14 @@ impl Sale {
         }
         if money.amount > 0 {
             let charge = ChargeName { provider: payment.provider, reference };
-            return self.record_booking(&payment, (&charge, money), booked_on, changes).ok().map(drop);
+            return self.record_booking(&payment, &charge, money, booked_on, changes).ok().map(drop);
         }
         let money = Money { amount: money.amount.saturating_neg(), ..money };
         if money.amount > transfer.held_in(money.currency) {
             return None;
         }
         let is_reversal = transfer.entries.iter().any(|(_, credit)| *credit == money);
-        self.count_debit(&payment, (name.to_owned(), money), is_reversal, changes).ok().map(drop)
+        self.count_debit(&payment, name.to_owned(), money, is_reversal, changes).ok().map(drop)
     }
 
     /// Takes a debit first from the money that is owed back, and then from the money that pays for tickets. There, the
@@ -94,7 +98,8 @@ impl Sale {
     fn count_debit(
         &mut self,
         payment: &Payment,
-        (reference, money): (String, Money),
+        reference: String,
+        money: Money,
         is_reversal: bool,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
@@ -117,7 +122,8 @@ impl Sale {
                 left = left.saturating_sub(amount);
                 let name = ChargeName { provider: payment.provider, reference: charge.reference.clone() };
                 if is_owed {
-                    self.record_manual_refund((order, &name), (amount, &reference), (false, true), changes)?;
+                    let refund = ManualRefund { amount, reference: &reference, at_provider: false, force: true };
+                    self.record_manual_refund(order, &name, refund, changes)?;
                     continue;
                 }
                 let kind = if is_reversal {

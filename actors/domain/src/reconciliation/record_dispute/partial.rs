@@ -12,7 +12,6 @@ use onsale_core::ticket::Ticket;
 use crate::command::service::SeatsResult;
 use crate::money::ledger::Cause;
 use crate::orders::TicketRecord;
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
 use crate::sale::after_sale::FundSource;
@@ -62,15 +61,12 @@ impl Sale {
         self.dispute_season(order, DisputeStage::Won);
         self.dispute_loans(order, DisputeStage::Won);
         let now_ms = self.now_ms;
-        self.update_payment_and_draft(order, |orders| {
-            if let Ok(payments) = orders.payments_mut() {
-                payments.update_charge(order, index, |charge| charge.lose_in_part(dispute, now_ms));
-            }
+        self.change_payments_and_draft(order, |payments| {
+            payments.update_charge(order, index, |charge| charge.lose_in_part(dispute, now_ms))
         });
         for id in self.orders_funded_by(order) {
             if id == order || self.is_paid(id) {
-                self.mark_order_changed(id);
-                self.notify(id, OutboxTopic::PaymentChanged);
+                self.announce_payment_change(id);
             }
         }
         self.post(Cause::Dispute, order);

@@ -2,9 +2,8 @@
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
-use onsale_core::outcome::SeatRuns;
-use onsale_core::rejection::Rejection;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::protocol::Refusal;
 use crate::sale::Sale;
 
@@ -15,10 +14,10 @@ impl Sale {
         round: u32,
         refusal: Option<Refusal>,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         // The command was sent before the upgrade, and a transaction has taken the round over since.
         if self.open_rounds().any(|it| it == (order, round)) {
-            return Ok(SeatRuns::default());
+            return no_seats();
         }
         self.decide_round(order, round, refusal, changes)
     }

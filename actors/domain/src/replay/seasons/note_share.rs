@@ -2,16 +2,15 @@
 //! `RefundShare`. `left` is the part of this event's share that remains unrefunded.
 
 use onsale_core::ids::OrderId;
-use onsale_core::outcome::SeatRuns;
-use onsale_core::rejection::Rejection;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> Result<SeatRuns, Rejection> {
+    pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> SeatsResult {
         self.change_share(order, |share| {
             share.reported = share.reported.min(left).max(share.left);
         });
-        Ok(SeatRuns::default())
+        no_seats()
     }
 }

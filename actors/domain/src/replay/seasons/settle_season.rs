@@ -7,13 +7,13 @@
 //!
 //! A season ticket has one *part* (a hold or an order) in each of its events. A *round* is one attempt to buy or cancel
 //! all parts by two-phase commit, during which they are *pinned* (locked). A season ticket's `standing` says whether it
-//! is unsold, sold or cancelled. It is *at rest* while no round is in progress.
+//! is unsold, sold or cancelled.
 
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
-use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
+use crate::command::service::{SeatsResult, no_seats};
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 use crate::sale::Sale;
 
@@ -25,26 +25,26 @@ impl Sale {
         terms: &Terms,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> Result<SeatRuns, Rejection> {
+    ) -> SeatsResult {
         let matches = |old: &Season| old.terms == *terms && !old.is_coordinator();
         let mut season = match self.season(order) {
             // The usual case: this round has pinned the part.
             Some(old) if matches(old) && old.round == round && old.is_pinned() => old.clone(),
             // A repeated or outdated decision.
-            Some(old) if matches(old) && old.round >= round => return Ok(SeatRuns::default()),
+            Some(old) if matches(old) && old.round >= round => return no_seats(),
             // A cancellation after a chargeback, which arrives without a pin.
             Some(old) if matches(old) && is_agreed && old.is_revocable() => old.clone().pinned_for(round, self.now_ms),
             _ if is_agreed => return Err(Rejection::UnknownOrder),
             // The remaining cases are aborts that have overtaken their pin.
             Some(old) if matches(old) && old.is_idle() => match old.standing {
-                SeasonStatus::Unsold => return Ok(SeatRuns::default()),
+                SeasonStatus::Unsold => return no_seats(),
                 SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
             None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => Season::unsold(terms.clone()),
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
-            _ => return Ok(SeatRuns::default()),
+            _ => return no_seats(),
         };
-        let seats = self.settle_part((order, &mut season), is_agreed, changes)?;
+        let seats = self.settle_part(order, &mut season, is_agreed, changes)?;
 
         (season.round, season.stage) = (round, Stage::Settled);
         self.put_season(order, season);

@@ -104,10 +104,7 @@ impl Sale {
                     goal: Goal::Record(note),
                 });
             }
-            Stage::Pinned { since_ms, .. } => {
-                let due_ms = since_ms.saturating_add(DECIDE_WITHIN_MS);
-                Goal::Decide { round, due_ms }
-            }
+            Stage::Pinned { since_ms, .. } => Goal::Decide { round, due_ms: since_ms.saturating_add(DECIDE_WITHIN_MS) },
         };
         let request = |event: &SaleId| (*event, self.round_command(order, season, *event));
         Some(SeasonStep { order, home: coordinator, asks: season.others.iter().map(request).collect(), goal })

@@ -48,7 +48,7 @@ impl Sale {
         self.changing = true;
         group.orders.push(order);
         self.change_after_sale_record(order, |record| {
-            (record.group_membership.iter_mut()).for_each(|it| it.group.clone_from(name));
+            record.group_membership.iter_mut().for_each(|it| it.group.clone_from(name));
         });
         if group.orders.len() >= group.buyers.into() {
             group.stage = GroupStage::Complete;

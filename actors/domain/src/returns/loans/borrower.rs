@@ -5,10 +5,8 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::Span;
 
 use crate::money::ledger::{Account, Cause};
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::purchase::{Claim, Share, ShareId, SourceKind, SourceStatus, share_id};
 use crate::protocol::orphans::Link;
-use crate::returns::removal::Repricing;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource, ReversalReason};
 
@@ -21,12 +19,7 @@ impl Sale {
 
     /// Ends the tickets that an order's first `count` shares pay for, also after exchanges. The lender cannot if it has
     /// lost its loans. Returns whether any of that money was left.
-    pub(crate) fn recall_shares(
-        &mut self,
-        (own, lender): (Link, Link),
-        count: usize,
-        changes: &mut Vec<Change>,
-    ) -> bool {
+    pub(crate) fn recall_shares(&mut self, own: Link, lender: Link, count: usize, changes: &mut Vec<Change>) -> bool {
         let ids = (0..count as u32).map(|index| share_id(lender, own, index));
         let shares = &self.extensions.purchases.shares;
         let left = Vec::from_iter(ids.filter(|id| shares.get(id).is_some_and(|it| it.left > 0)));
@@ -79,7 +72,7 @@ impl Sale {
         let holders = self.share_holders(source);
         if before.status < claim.status {
             if claim.status == SourceStatus::Lost {
-                self.replace_share_refunds((id, before), claim.refunded, replaced);
+                self.replace_share_refunds(id, before, claim.refunded, replaced);
             }
             self.announce_source(source, claim.status);
             for &order in &holders {
@@ -110,8 +103,7 @@ impl Sale {
         let is_affected = funds.iter().any(|it| it.source == source)
             || status == SourceStatus::Refunded && funds.is_empty() && self.is_paid(order);
         if is_affected {
-            self.mark_order_changed(order);
-            self.notify(order, OutboxTopic::PaymentChanged);
+            self.announce_payment_change(order);
             self.update_issued_cards(Cause::Dispute, order);
         }
         if status == SourceStatus::Lost {
@@ -131,7 +123,7 @@ impl Sale {
     }
 
     pub(crate) fn cancel_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) {
-        if let Ok(plan) = self.check_removal(order, &[], Repricing::Keep) {
+        if let Ok(plan) = self.check_full_removal(order) {
             self.apply_removal(plan.with_reason(ReversalReason::Dispute), 0, changes);
             self.post(Cause::Dispute, order);
         }

@@ -9,7 +9,7 @@ use onsale_core::violation::InvariantReporter;
 use crate::orders::OrderEnding;
 use crate::orders::purchase::{Purchase, Share, ShareId, SourceStatus};
 use crate::sale::Sale;
-use crate::sale::after_sale::{EventStatus, FundSource};
+use crate::sale::after_sale::FundSource;
 use crate::sale::extensions::Extensions;
 
 impl Sale {
@@ -26,7 +26,7 @@ impl Sale {
         }
         self.send_share_balances(purchases.shares.clone());
         self.restate_suspensions(&purchases);
-        if self.after_sale_header().status == EventStatus::Cancelled {
+        if self.is_event_cancelled() {
             for order in purchases.orders.keys() {
                 if self.order_history(*order).and_then(|it| it.ending) == Some(OrderEnding::EventCancelled) {
                     self.reclaim_exchange_fees(*order);

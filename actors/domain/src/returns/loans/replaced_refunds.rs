@@ -3,6 +3,8 @@
 //! Only the payment's event knows which refunds were still unpaid. A borrower cannot tell, because its refund may have
 //! crossed the message about the dispute. Each lender states which of a share's refunds are replaced, and the borrower
 //! adds those that the lender had not heard of.
+//!
+//! A source that was repaid before `Feature::RefundPayees` has no record of its payees, so they are guessed.
 
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
@@ -48,7 +50,8 @@ impl Sale {
     /// event's orders. Returns the amount that has a payee, or `None` if the record of payees is incomplete.
     pub(crate) fn replace_charge_refunds(
         &mut self,
-        (order, index): (OrderId, usize),
+        order: OrderId,
+        index: usize,
         dispute: Dispute,
         claimed_here: i64,
     ) -> Option<i64> {
@@ -70,7 +73,7 @@ impl Sale {
 
     /// Replaces the unpaid refunds of a lost share: the lender's `spans`, and all beyond what it knew. `refunded` is the
     /// rest of what it knew.
-    pub(crate) fn replace_share_refunds(&mut self, (id, share): (ShareId, Share), refunded: i64, spans: &[Span]) {
+    pub(crate) fn replace_share_refunds(&mut self, id: ShareId, share: Share, refunded: i64, spans: &[Span]) {
         let (source, repaid) = (FundSource::Share { id }, share.amount.saturating_sub(share.left));
         let recorded = self.purchase(share.order).into_iter().flat_map(|it| &it.repayments);
         let recorded = Vec::from_iter(recorded.filter(|it| it.0 == id).map(|it| it.1));
@@ -124,5 +127,37 @@ impl Sale {
             self.mark_order_changed(order);
         }
         part
+    }
+
+    /// Records how much of each loan of a lost source was paid back. Returns the borrowers' part of `unpaid` refunds.
+    ///
+    /// The refunds that a borrower asked for during the dispute are known. Earlier ones are attributed to this event's
+    /// `orders` first.
+    pub(crate) fn guess_borrowers_refunds(&mut self, source: FundSource, orders: &[OrderId], unpaid: i64) -> i64 {
+        let loans = self.loans_from(source);
+        let mut replaced = sum(loans.iter().map(|(_, loan)| loan.on_hold));
+        let records = orders.iter().filter_map(|order| self.after_sale_record(*order));
+        let borrowers_least = unpaid.saturating_sub(sum(records.map(|record| record.returned)));
+        for (order, mut loan) in loans {
+            let earlier = loan.repaid_before_dispute();
+            let part = borrowers_least.saturating_sub(replaced).clamp(0, earlier);
+            replaced = replaced.saturating_add(part);
+            loan.claim.refunded = earlier.saturating_sub(part);
+            self.put_loan(order, loan);
+        }
+        replaced
+    }
+
+    /// Takes the `unpaid` refunds of a lost share off its `holders`, and off the events that they have lent it to.
+    fn guess_share_refunds(&mut self, source: FundSource, holders: &[OrderId], unpaid: i64) {
+        let elsewhere = self.guess_borrowers_refunds(source, holders, unpaid);
+        let mut rest = unpaid.saturating_sub(elsewhere);
+        let on_hold = |order| sum(self.reversals(order).iter().map(|it| it.on_hold));
+        // Begin with the refunds that are known to have waited for the dispute.
+        let known = holders.iter().map(|order| (*order, on_hold(*order)));
+        let others = holders.iter().map(|order| (*order, i64::MAX));
+        for (order, most) in Vec::from_iter(known.chain(others)) {
+            rest = rest.saturating_sub(self.lower_refunded_total(order, rest.min(most)));
+        }
     }
 }

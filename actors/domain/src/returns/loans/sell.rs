@@ -17,6 +17,13 @@ use crate::protocol::orphans::Link;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, FundSource};
 
+/// The part of a basket's payment that pays for the order in another event.
+pub(crate) struct BasketShare {
+    pub payer: Link,
+    pub kind: SourceKind,
+    pub amount: i64,
+}
+
 impl Sale {
     /// Returns what is left of a payment that waits for a transaction's decision.
     pub fn parked(&self, order: OrderId) -> Option<i64> {
@@ -35,8 +42,7 @@ impl Sale {
         let amount = self.parked(order)?.saturating_sub(lent).max(0);
         self.purchase_mut(order).parked = None;
         self.draft(Account::Clearing, amount);
-        let source = FundSource::Payment { order };
-        Some(Fund { source, amount })
+        Some(Fund { source: FundSource::Payment { order }, amount })
     }
 
     pub(crate) fn refund_parked(&mut self, order: OrderId) {
@@ -70,48 +76,49 @@ impl Sale {
             return SeatRuns::default();
         };
         let source = FundSource::Payment { order };
-        let credit = self.gift_card_part(&held, order);
+        let hold = held.hold().id;
+        let by_card = self.gift_card_part(hold, order);
         for &(borrower, amount) in others {
             let fund = (amount > 0).then_some(Fund { source, amount });
             self.lend(own, borrower, fund.as_slice(), 0);
         }
-        let seats = self.place_order(held, (order, new), reference, changes);
+        let seats = self.place_order(held, order, new, reference, changes);
         let fund = self.unpark(order, self.lent(source));
-        self.post_basket_part(order, Vec::from_iter(fund), credit);
+        self.post_basket_part(order, Vec::from_iter(fund), hold, by_card);
         self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
     }
 
-    /// Places an order for which the payment of `payer` has `amount`.
+    /// Places an order that another event's payment pays for.
     pub(crate) fn sell_for_share(
         &mut self,
         held: CheckedHold,
-        (own, new): (Link, NewOrder),
+        own: Link,
+        new: NewOrder,
         reference: &PaymentReference,
-        (payer, kind): (Link, SourceKind),
-        amount: i64,
+        BasketShare { payer, kind, amount }: BasketShare,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
         let order = own.1;
-        let by_card = self.gift_card_part(&held, order);
-        let seats = self.place_order(held, (order, new), reference, changes);
+        let hold = held.hold().id;
+        let by_card = self.gift_card_part(hold, order);
+        let seats = self.place_order(held, order, new, reference, changes);
         let credit = (amount > 0).then_some((kind, amount));
         let funds = self.borrow(own, payer, credit.as_slice());
-        self.post_basket_part(order, funds, by_card);
+        self.post_basket_part(order, funds, hold, by_card);
         self.apply_checkout(order);
         self.catch_up_with_sources(order, changes);
         seats
     }
 
     /// Returns what a gift card pays for a basket's hold. `PayBasket` has ended any reservation that it does not use.
-    fn gift_card_part(&self, held: &CheckedHold, order: OrderId) -> (HoldId, i64) {
-        let hold = held.hold().id;
-        (hold, self.reserved_gift_card(hold, order).map_or(0, |it| it.1))
+    fn gift_card_part(&self, hold: HoldId, order: OrderId) -> i64 {
+        self.reserved_gift_card(hold, order).map_or(0, |it| it.1)
     }
 
     /// The card comes first, so that refunds go to the payment before it.
-    fn post_basket_part(&mut self, order: OrderId, paid: Vec<Fund>, (hold, reserved): (HoldId, i64)) {
+    fn post_basket_part(&mut self, order: OrderId, paid: Vec<Fund>, hold: HoldId, reserved: i64) {
         let price = self.orders.price_of(order).map_or(0, |it| it.total);
         let credit = price.saturating_sub(Fund::total(&paid)).min(reserved);
         let mut funds = Vec::from_iter(self.spend_gift_card(hold, order, credit));

@@ -11,7 +11,6 @@ use onsale_core::price::sum;
 use crate::command::Message;
 use crate::money::gift_cards::EntryId;
 use crate::money::ledger::Cause;
-use crate::orders::outbox::OutboxTopic;
 use crate::orders::purchase::{Loan, OpenDebits, Purchases, ShareId, SourceKind};
 use crate::payments::slow::transfer::Transfer;
 use crate::sale::Sale;
@@ -72,8 +71,7 @@ impl Sale {
     pub(crate) fn announce_suspension(&mut self, source: FundSource, orders: Vec<OrderId>) {
         for order in orders {
             if self.premium_source(order) == Some(source) || self.funds(order).iter().any(|it| it.source == source) {
-                self.mark_order_changed(order);
-                self.notify(order, OutboxTopic::PaymentChanged);
+                self.announce_payment_change(order);
             }
             self.update_issued_cards(Cause::Dispute, order);
             for loan in Vec::from_iter(self.loans(order).iter().copied().filter(|it| it.source == source)) {

@@ -5,6 +5,8 @@ use std::sync::Arc;
 
 use onsale_core::ids::OrderId;
 use onsale_core::orders::{Payment, Payments};
+use onsale_core::rejection::Rejection;
+use onsale_core::ticket::TicketNumber;
 
 use crate::event::policy::Policy;
 use crate::money::ledger::Ledger;
@@ -138,7 +140,7 @@ impl Sale {
         // `reminded` counts the reminders that have been processed.
         (self.after_sale_header().reminded as usize) < self.after_sale.reminders.len()
             && self.reminder_times().is_some_and(|(at_ms, _)| at_ms <= now_ms)
-            && self.after_sale_header().status != EventStatus::Cancelled
+            && !self.is_event_cancelled()
     }
 
     /// Returns whether `SweepOrders` should be proposed now.
@@ -182,5 +184,18 @@ impl Sale {
             set_aside: failed_counts.fold(0, u32::saturating_add),
             outbox_lag_ms: ages_ms.max().unwrap_or(0),
         }
+    }
+
+    pub(crate) fn is_event_cancelled(&self) -> bool {
+        self.after_sale.header.status == EventStatus::Cancelled
+    }
+
+    pub(crate) fn check_not_cancelled(&self) -> Result<(), Rejection> {
+        if self.is_event_cancelled() { Err(Rejection::EventCancelled) } else { Ok(()) }
+    }
+
+    /// Returns whether a ticket belongs to the recipient of a gift.
+    pub(crate) fn is_given_away(&self, ticket: TicketNumber) -> bool {
+        self.ticket_record(ticket).is_some_and(|record| record.is_given)
     }
 }

@@ -124,8 +124,7 @@ impl AfterSale {
 
 impl AfterSaleImage {
     pub(crate) fn cases(&self) -> impl Iterator<Item = (OrderId, &AfterSaleRecord)> {
-        let rows = self.records.iter().flatten();
-        rows.map(|(order, record)| (OrderId(*order), record))
+        self.records.iter().flatten().map(|(order, record)| (OrderId(*order), record))
     }
 
     pub(crate) fn state(&self) -> AfterSaleState {
@@ -165,8 +164,8 @@ impl AfterSaleState {
             && are_distinct(&self.reminders)
             && are_distinct(&self.payment_tries)
             && are_distinct(&self.groups)
-            && (self.header.policies.iter()).all(|(_, policy)| policy.is_sound())
-            && (self.records.iter()).all(|(_, record)| record.gone.is_sorted_by(|a, b| a < b))
+            && self.header.policies.iter().all(|(_, policy)| policy.is_sound())
+            && self.records.iter().all(|(_, record)| record.gone.is_sorted_by(|a, b| a < b))
     }
 }
 

@@ -2,7 +2,7 @@
 //!
 //! An order's *funds* are the amounts that pay for its tickets, by source. *Kept* (retained) money was not refunded
 //! when its tickets were returned, such as a cancellation fee. A *premium* is the amount paid above face value for a
-//! resold ticket. Each check calls `claim` with the invariant's name, whether it holds, and details for the report.
+//! resold ticket.
 
 use std::collections::BTreeMap;
 
@@ -21,8 +21,7 @@ impl Sale {
             let holds = violation.is_none();
             claim(invariant, holds, violation.unwrap_or_default());
         };
-        let mut postings = self.ledger().postings();
-        let unbalanced = postings.find(|posting| !posting.is_balanced());
+        let unbalanced = self.ledger().postings().find(|posting| !posting.is_balanced());
         check("each posting sums to zero", unbalanced.map(|posting| format!("{posting:?}")));
         check("provider account balances match the payments", self.provider_mismatch());
         check("refundable funds are covered", self.overdrawn());
@@ -42,10 +41,9 @@ impl Sale {
     fn provider_mismatch(&self) -> Option<String> {
         let mut ledger = self.ledger().clone();
         for payment in self.all_payments() {
-            ledger.draft_cash(payment, -1);
+            ledger.draft_charges(payment, &payment.charges, -1);
         }
-        let postings = self.ledger().postings();
-        let transfers = postings.filter(|posting| posting.cause == Cause::Transfer);
+        let transfers = self.ledger().postings().filter(|posting| posting.cause == Cause::Transfer);
         for leg in transfers.flat_map(|posting| posting.legs.iter()) {
             ledger.draft(leg.account, leg.currency, leg.amount.saturating_neg());
         }
@@ -63,8 +61,7 @@ impl Sale {
             if sum(funds.iter().map(|fund| fund.amount)) > priced.map_or(0, |priced| priced.price.total) {
                 return Some(format!("{id:?} {funds:?}"));
             }
-            let money = self.recorded_money(id).into_iter();
-            let retained_and_premium = money.flat_map(|it| {
+            let retained_and_premium = self.recorded_money(id).into_iter().flat_map(|it| {
                 let premium = it.premium.map(|premium| premium.fund);
                 it.kept.iter().copied().chain(premium)
             });
@@ -75,8 +72,7 @@ impl Sale {
                 }
             }
         }
-        let mut payments = self.all_payments();
-        let overdrawn = payments.find(|payment| {
+        let overdrawn = self.all_payments().find(|payment| {
             let order = payment.order;
             let here = [claimed.get(&order).copied(), self.parked(order)];
             let lent = self.lent(FundSource::Payment { order });
@@ -88,8 +84,7 @@ impl Sale {
     /// Reports a negative voucher balance, or a ledger account (a credit, so negative) that does not offset their sum.
     fn voucher_mismatch(&self) -> Option<String> {
         let left = || self.after_sale.vouchers.iter().copied();
-        let balances = self.ledger().balances();
-        let booked = balances.filter(|leg| leg.account == Account::Vouchers);
+        let booked = self.ledger().balances().filter(|leg| leg.account == Account::Vouchers);
         let difference = sum(left().chain(booked.map(|leg| leg.amount)));
         let difference = difference.saturating_add(self.gift_card_balance());
         (difference != 0 || left().any(|left| left < 0)).then(|| difference.to_string())

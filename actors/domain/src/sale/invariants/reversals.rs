@@ -11,7 +11,6 @@ use crate::sale::Sale;
 use crate::sale::after_sale::Fund;
 
 impl Sale {
-    /// Calls `claim` with an invariant's name, whether it holds, and details for the report.
     pub(super) fn check_reversals(&self, claim: &mut InvariantReporter<'_>) {
         if !self.has(Feature::Reversals) || self.orders.prices().is_none() {
             return;
@@ -80,8 +79,7 @@ impl Sale {
             .collect();
         for (order, record) in self.orders.records() {
             let (money, partner) = (self.money_of(order), record.partner);
-            let cash_flows = self.partner_cash_flows(order).into_iter();
-            let collected = sum(cash_flows.map(|(_, amount)| amount));
+            let collected = sum(self.partner_cash_flows(order).into_iter().map(|(_, amount)| amount));
             amounts.extend(money.posted.credits());
             amounts.extend(money.posted_for_kept.credits());
             if let Some(imported) = self.after_sale_record(order).and_then(|after_sale| after_sale.imported.as_deref())

@@ -101,14 +101,14 @@ impl Sale {
         self.digest = mix(self.digest, disposition as u64);
         let now = self.now_ms;
         let new =
-            self.update_payment_and_draft(order, |orders| orders.record_charge(order, name, (money, disposition), now));
+            self.update_payment_and_draft(order, |orders| orders.record_charge(order, name, money, disposition, now));
         self.orders.close_payment_unless_open(is_open, order, name.provider);
         if let Some(payment) = payment.filter(|_| disposition == ChargeDisposition::Pays) {
             self.flag_late_payment(&payment);
         }
         let seats = match purchase {
             Ok(Purchase::Hold(held)) => {
-                let done = self.sell(held, (order, new), &name.reference, changes);
+                let done = self.sell(held, order, new, &name.reference, changes);
                 self.apply_checkout(order);
                 done.seats
             }
@@ -117,7 +117,7 @@ impl Sale {
                 self.send_exchange_request(order);
                 SeatRuns::default()
             }
-            Ok(Purchase::Deal(checked)) => self.execute_deal(*checked, (order, new), &name.reference, changes),
+            Ok(Purchase::Deal(checked)) => self.execute_deal(*checked, order, new, &name.reference, changes),
             Ok(Purchase::Basket(basket, held)) => {
                 self.park_payment(order, money.amount);
                 self.begin_basket(basket, held, Some(name.clone()), changes);

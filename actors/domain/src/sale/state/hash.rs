@@ -38,6 +38,10 @@ impl WordHasher {
         }
     }
 
+    fn add_all(&mut self, words: &[u64]) {
+        words.iter().for_each(|word| self.add(*word));
+    }
+
     fn add_id(&mut self, id: u128) {
         self.add(id as u64);
         self.add((id >> 64) as u64);
@@ -168,9 +172,7 @@ impl SaleState {
         let mut words = WordHasher { hasher: Xxh3::with_seed(*hash_seed), buffer: Vec::new() };
         hash_venue(venue, &mut words);
         hash_rules(rules, &mut words);
-        for word in [*phase as u64, *now_ms, revision.0, *digest] {
-            words.add(word);
-        }
+        words.add_all(&[*phase as u64, *now_ms, revision.0, *digest]);
         hash_all(planes, &mut words, hash_planes);
         hash_all(holds, &mut words, hash_hold);
         hash_all(orders, &mut words, hash_order);
@@ -201,30 +203,28 @@ fn hash_all<T>(items: &[T], words: &mut WordHasher, hash: impl Fn(&T, &mut WordH
 
 fn hash_ticket_codes(TicketCodes { secret, reissued }: &TicketCodes, words: &mut WordHasher) {
     let secret = secret.as_ref().map_or(&[][..], |secret| secret);
-    hash_all(secret, words, |byte, words| words.add(u64::from(*byte)));
+    hash_bytes(secret, words);
     hash_all(reissued, words, |entry, words| {
         let Reissued { ticket: TicketNumber { order, place }, generation } = entry;
         words.add(u64::from(*order) << 32 | u64::from(*place) << 16 | u64::from(*generation));
     });
 }
 
+fn hash_bytes(bytes: &[u8], words: &mut WordHasher) {
+    hash_all(bytes, words, |byte, words| words.add(u64::from(*byte)));
+}
+
 fn hash_text(text: &str, words: &mut WordHasher) {
-    hash_all(text.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
+    hash_bytes(text.as_bytes(), words);
 }
 
 fn hash_venue(Venue { sections }: &Venue, words: &mut WordHasher) {
     hash_all(sections, words, |section, words| match section {
         SectionPlan::Seated { focal_x, focal_y, rows } => {
-            words.add(0);
-            words.add(*focal_x as u64);
-            words.add(*focal_y as u64);
+            words.add_all(&[0, *focal_x as u64, *focal_y as u64]);
             hash_all(rows, words, |RowPlan { seats }, words| hash_all(seats, words, hash_seat));
         }
-        SectionPlan::General { capacity, category } => {
-            words.add(1);
-            words.add(u64::from(*capacity));
-            words.add(u64::from(*category));
-        }
+        SectionPlan::General { capacity, category } => words.add_all(&[1, u64::from(*capacity), u64::from(*category)]),
     });
 }
 
@@ -243,14 +243,12 @@ fn hash_rules(rules: &SaleRules, words: &mut WordHasher) {
         test_mode,
         channels,
     } = rules;
-    for word in [*hold_ttl_ms, *hold_lifetime_max_ms, *buyer_limit, *hold_seats_max, u32::from(*test_mode)] {
-        words.add(u64::from(word));
-    }
+    words.add_all(
+        &[*hold_ttl_ms, *hold_lifetime_max_ms, *buyer_limit, *hold_seats_max, u32::from(*test_mode)].map(u64::from),
+    );
     hash_all(channels, words, |rules, words| {
         let ChannelRules { channel, floor, cap, hold_ttl_ms } = rules;
-        for word in [u32::from(channel.0), *floor, *cap, *hold_ttl_ms] {
-            words.add(u64::from(word));
-        }
+        words.add_all(&[u32::from(channel.0), *floor, *cap, *hold_ttl_ms].map(u64::from));
     });
 }
 
@@ -264,9 +262,7 @@ fn hash_planes(planes: &SectionPlanes, words: &mut WordHasher) {
             }
         }
         SectionPlanes::General { capacity, held, sold } => {
-            for word in [*capacity, *held, *sold] {
-                words.add(u64::from(word));
-            }
+            words.add_all(&[*capacity, *held, *sold].map(u64::from));
         }
     }
 }
@@ -279,9 +275,7 @@ fn hash_hold(hold: &Hold, words: &mut WordHasher) {
     let Hold { id, buyer, partner, channel, placed_at_ms, deadline_ms, seats } = hold;
     words.add_id(id.0);
     words.add_id(buyer.0);
-    for word in [u64::from(partner.0), u64::from(channel.0), *placed_at_ms, *deadline_ms] {
-        words.add(word);
-    }
+    words.add_all(&[u64::from(partner.0), u64::from(channel.0), *placed_at_ms, *deadline_ms]);
     hash_runs(seats, words);
 }
 
@@ -294,10 +288,8 @@ fn hash_order(order: &Order, words: &mut WordHasher) {
         OrderState::Paid => 1,
         OrderState::Cancelled => 2,
     };
-    for word in [u64::from(partner.0), u64::from(channel.0), *placed_at_ms, state_code] {
-        words.add(word);
-    }
-    hash_all(payment.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
+    words.add_all(&[u64::from(partner.0), u64::from(channel.0), *placed_at_ms, state_code]);
+    hash_bytes(payment.as_bytes(), words);
     hash_runs(seats, words);
 }
 
@@ -314,18 +306,13 @@ fn hash_success(success: &RememberedSuccess, words: &mut WordHasher) {
     let RememberedSuccess { partner, key, request_hash, at_ms, done } = success;
     let Done { revision, deadline_ms, seats } = done;
     words.add_id(key.0);
-    for word in [u64::from(partner.0), *request_hash, *at_ms, revision.0, *deadline_ms] {
-        words.add(word);
-    }
+    words.add_all(&[u64::from(partner.0), *request_hash, *at_ms, revision.0, *deadline_ms]);
     hash_runs(seats, words);
 }
 
 fn hash_rejection(remembered: &RememberedRejection, words: &mut WordHasher) {
     let RememberedRejection { partner, key, request_hash, rejection } = remembered;
     words.add_id(key.0);
-    words.add(u64::from(partner.0));
-    words.add(*request_hash);
-    for word in rejection_words(*rejection) {
-        words.add(word);
-    }
+    words.add_all(&[u64::from(partner.0), *request_hash]);
+    words.add_all(&rejection_words(*rejection));
 }

@@ -189,7 +189,7 @@ impl Sale {
             return Err(StateError::AuditLog);
         }
         sale.audit_log = audit_log.into_iter().collect();
-        if !(sale.orders).restore_prices(prices, hash_seed, &sale.seating) {
+        if !sale.orders.restore_prices(prices, &sale.seating) {
             return Err(StateError::Prices);
         }
         sale.has_after_sale = after_sale.is_some() || sale.orders.prices().is_some();
@@ -212,7 +212,7 @@ impl Sale {
             return Err(StateError::Feed);
         }
         if !payments.is_sorted_by(|a, b| a.order < b.order)
-            || !sale.orders.restore_payments(payments, hash_seed)
+            || !sale.orders.restore_payments(payments)
             || !sale.payments_are_consistent()
         {
             return Err(StateError::Payments);

@@ -20,15 +20,14 @@ pub(crate) const SCANS_MAX: usize = 1_000;
 
 impl Sale {
     pub(crate) fn check_issued(&self, number: TicketNumber) -> Result<(), Rejection> {
-        let order = self.nth_order(number.order);
-        let issued = order.map_or(0, |it| self.issued_ticket_count(it));
+        let issued = self.nth_order(number.order).map_or(0, |it| self.issued_ticket_count(it));
         if u32::from(number.place) >= issued {
             return Err(Rejection::UnknownTicket);
         }
         Ok(())
     }
 
-    /// `generation` is the version of the scanned code, which a reissue raises. `no_seats()` is plain success.
+    /// `generation` is the version of the scanned code, which a reissue raises.
     pub(crate) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> SeatsResult {
         check_texts([&scan.gate])?;
         self.check_issued(number)?;

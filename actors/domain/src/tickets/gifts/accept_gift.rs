@@ -14,13 +14,15 @@ impl Sale {
     pub(crate) fn accept_gift(
         &mut self,
         partner: PartnerId,
-        (order, place, gift): (OrderId, u16, u32),
+        order: OrderId,
+        place: u16,
+        gift: u32,
         holder: Option<&Arc<Envelope>>,
         recipient: Option<&Arc<Envelope>>,
     ) -> SeatsResult {
-        let (ticket, _) = self.check_gift(partner, (order, place, gift))?;
+        let (ticket, _) = self.check_gift(partner, order, place, gift)?;
         let invitee = self.invitee(ticket.number).ok_or(Rejection::NotOnOffer)?;
         let recipient = Arc::clone(recipient.unwrap_or(&invitee.envelope));
-        self.send_ticket(partner, (order, place), holder, &recipient)
+        self.send_ticket(partner, order, place, holder, &recipient)
     }
 }

@@ -17,10 +17,12 @@ impl Sale {
     pub(crate) fn end_gift(
         &mut self,
         partner: PartnerId,
-        (order, place, gift): (OrderId, u16, u32),
+        order: OrderId,
+        place: u16,
+        gift: u32,
         by_giver: bool,
     ) -> SeatsResult {
-        let (ticket, gift) = self.check_end_gift(partner, (order, place, gift), by_giver, self.now_ms)?;
+        let (ticket, gift) = self.check_end_gift(partner, order, place, gift, by_giver, self.now_ms)?;
 
         self.changing = true;
         let own_holder = self.holder_before_gift(&ticket);
@@ -72,11 +74,13 @@ impl Sale {
     pub fn check_end_gift(
         &self,
         partner: PartnerId,
-        (order, place, gift): (OrderId, u16, u32),
+        order: OrderId,
+        place: u16,
+        gift: u32,
         by_giver: bool,
         now_ms: u64,
     ) -> Result<(Ticket, Gift), Rejection> {
-        let (ticket, gift) = self.check_gift(partner, (order, place, gift))?;
+        let (ticket, gift) = self.check_gift(partner, order, place, gift)?;
         if gift.is_pending {
             return Ok((ticket, gift));
         }
@@ -85,7 +89,7 @@ impl Sale {
         if by_giver && !is_refund_stranded {
             return Err(Rejection::TicketGivenAway);
         }
-        self.check_transferable(partner, (order, place), TransferPolicy::None)?;
+        self.check_transferable(partner, order, place, TransferPolicy::None)?;
         Ok((ticket, gift))
     }
 }

@@ -15,17 +15,17 @@ use crate::event::policy::TransferPolicy;
 use crate::orders::outbox::{CodeChange, OutboxTopic};
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn give_ticket(
         &mut self,
         partner: PartnerId,
-        (order, place): (OrderId, u16),
+        order: OrderId,
+        place: u16,
         holder: Option<&Arc<Envelope>>,
     ) -> SeatsResult {
-        holder.map_or(Ok(()), |holder| self.check_holder(holder))?;
-        let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
+        holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
+        let (ticket, _) = self.check_transferable(partner, order, place, TransferPolicy::Gift)?;
 
         self.changing = true;
         self.remove_invitee(ticket.number);
@@ -35,11 +35,8 @@ impl Sale {
             self.notify(order, OutboxTopic::GiftPassedOn { place, contact });
         }
         let origin = Origin::Ticket { order, place };
-        let is_by_staff = false;
-        let source = (partner, is_by_staff);
-        let holder = holder.map(|it| self.store_envelope(source, origin, it, None, Vec::new()));
-        let records = &mut self.after_sale.ticket_records;
-        records.update(ticket.number, |record| {
+        let holder = holder.map(|it| self.store_envelope(partner, origin, it));
+        self.after_sale.ticket_records.update(ticket.number, |record| {
             (record.holder, record.recipient) = (holder, None);
             // Unlink the wristband or card (`medium`), and withdraw any resale offer.
             (record.medium, record.offer, record.is_given) = (String::new(), None, true);
@@ -54,7 +51,8 @@ impl Sale {
     pub(crate) fn check_transferable(
         &self,
         partner: PartnerId,
-        (order, place): (OrderId, u16),
+        order: OrderId,
+        place: u16,
         required: TransferPolicy,
     ) -> Result<(Ticket, TransferPolicy), Rejection> {
         let number = self.orders.check_paid(order, partner)?.index();
@@ -64,9 +62,7 @@ impl Sale {
         if allowed < required || required > TransferPolicy::None && self.is_high_demand() {
             return Err(Rejection::HandoverForbidden);
         }
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         self.check_unused(order, &[ticket])?;
         self.check_no_pending_resale(ticket.number)?;
         self.check_reissue(&ticket)?;

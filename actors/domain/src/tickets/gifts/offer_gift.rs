@@ -17,11 +17,12 @@ impl Sale {
     pub(crate) fn offer_gift(
         &mut self,
         partner: PartnerId,
-        (order, place): (OrderId, u16),
+        order: OrderId,
+        place: u16,
         recipient: &Arc<Envelope>,
     ) -> SeatsResult {
         self.vault.check_new(recipient)?;
-        let (ticket, _) = self.check_transferable(partner, (order, place), TransferPolicy::Gift)?;
+        let (ticket, _) = self.check_transferable(partner, order, place, TransferPolicy::Gift)?;
         if self.gift(ticket.number).is_some_and(|gift| !gift.is_pending) {
             return Err(Rejection::TicketGivenAway);
         }
@@ -29,14 +30,14 @@ impl Sale {
         self.changing = true;
         self.remove_invitee(ticket.number);
         if self.has(Feature::GiftOrResale) && self.is_on_resale(ticket.number) {
-            let records = &mut self.after_sale.ticket_records;
-            records.update(ticket.number, |record| (record.offer, record.recipient) = (None, None));
+            self.after_sale
+                .ticket_records
+                .update(ticket.number, |record| (record.offer, record.recipient) = (None, None));
             self.reissue(&ticket, CodeChange::Withdrawn);
         }
         let origin = Origin::Recipient { order, place };
-        let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
-        let records = &mut self.after_sale.ticket_records;
-        records.update(ticket.number, |record| record.recipient = Some(recipient));
+        let recipient = self.store_envelope(partner, origin, recipient);
+        self.after_sale.ticket_records.update(ticket.number, |record| record.recipient = Some(recipient));
         self.mark_order_changed(order);
         self.send_gift(ticket.number);
         no_seats()

@@ -1,7 +1,7 @@
 //! `SendTicket`: gives a ticket away, and stores the contact of its recipient, who is sent this code and every later one.
 //!
-//! An *envelope* is an encrypted record of personal data in the sale's vault. The flag that accompanies the partner ID
-//! says whether staff entered the data. A ticket's *place* is its index in its order.
+//! An *envelope* is an encrypted record of personal data in the sale's vault.
+//! A ticket's *place* is its index in its order.
 
 use std::sync::Arc;
 
@@ -15,17 +15,18 @@ impl Sale {
     pub(crate) fn send_ticket(
         &mut self,
         partner: PartnerId,
-        (order, place): (OrderId, u16),
+        order: OrderId,
+        place: u16,
         holder: Option<&Arc<Envelope>>,
         recipient: &Arc<Envelope>,
     ) -> SeatsResult {
         self.vault.check_all(holder.into_iter().chain([recipient]))?;
         self.orders.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
-        self.give_ticket(partner, (order, place), holder)?;
+        self.give_ticket(partner, order, place, holder)?;
 
         let origin = Origin::Recipient { order, place };
-        let recipient = self.store_envelope((partner, false), origin, recipient, None, Vec::new());
+        let recipient = self.store_envelope(partner, origin, recipient);
         self.after_sale.ticket_records.update(number, |record| record.recipient = Some(recipient));
         self.send_gift(number);
         no_seats()

@@ -58,7 +58,7 @@ impl Dates {
         let price = self.shops[new].sale.price_of_hold(hold).unwrap().price.total;
         let basis = self.shops[old].sale.exchange_basis(order, &[0]).unwrap();
         let total = self.shops[new].sale.exchange_cost(hold, PARTNER, &basis).unwrap();
-        let quote = self.shops[old].sale.quote_trade_in((order, &[0]), total, false, 0).unwrap();
+        let quote = self.shops[old].sale.quote_trade_in(order, &[0], total, false, 0).unwrap();
         let terms = Exchange {
             old_event: id(old),
             trade_in: TradeIn {
@@ -89,7 +89,7 @@ impl Dates {
     }
 
     fn deliver(&mut self, from: usize) {
-        for batch in Vec::from_iter(self.shops[from].sale.deliveries(id(from))) {
+        for batch in Vec::from_iter(self.shops[from].sale.protocol().deliveries(id(from))) {
             self.run(batch.to.0 as usize - 1, batch.delivery());
             self.run(from, batch.acknowledgement(false));
         }
@@ -178,7 +178,7 @@ fn exchange_is_all_or_nothing_wherever_the_logs_end() {
 fn lost_cart_is_sold_again_although_the_repeated_vote_refuses() {
     let (mut dates, _) = Dates::exchanging(1);
     // The vote overtakes the acknowledgement, so the old event sends its request again before the decision.
-    let request = dates.shops[OLD].sale.next_batch(id(OLD), id(NEW));
+    let request = dates.shops[OLD].sale.protocol().next_batch(id(OLD), id(NEW));
     dates.run(NEW, request.delivery());
     dates.deliver(NEW);
     dates.shops[NEW] = dates.history[NEW][0].clone();

@@ -31,8 +31,7 @@ fn move_to(old: OrderId, section: u16) -> Deal {
 }
 
 fn quote(shop: &Shop, deal: &Deal, hold: Option<HoldId>) -> Result<DealQuote, Rejection> {
-    let ids = (hold.unwrap_or(HoldId(0)), BuyerId(1));
-    shop.sale.quote_deal(deal, ids, (PARTNER, ChannelId(1)), shop.now_ms)
+    shop.sale.quote_deal(deal, hold.unwrap_or(HoldId(0)), BuyerId(1), PARTNER, ChannelId(1), shop.now_ms)
 }
 
 #[test]
@@ -86,7 +85,7 @@ fn resale_moves_the_quoted_amounts() {
     for (prices, price) in [(PRICES, None), (PRICES, Some(20_000)), (NET_PRICES, Some(5_000))] {
         let mut shop = Shop::at_level(NEWEST_LEVEL, prices, "transfer = 'free'");
         let order = shop.buy(2, "TEN");
-        let quoted = shop.sale.quote_resale((order, 1), price, PARTNER, shop.now_ms).unwrap();
+        let quoted = shop.sale.quote_resale(order, 1, price, PARTNER, shop.now_ms).unwrap();
         let bought = resell(&mut shop, order, 1, quoted.price);
         let charged = shop.sale.payment(bought).unwrap().money.amount;
         assert_eq!(charged, quoted.total);

@@ -22,9 +22,9 @@ fn exchange_needs_the_name_and_document_that_the_visitor_registered() {
     let basis = tickets.basis.clone();
     let query = GetCost { hold, partner, basis };
     let cart = query.run(&new.sale, 0).unwrap();
-    let quote = old.sale.quote_trade_in((order, &[]), cart.cost, false, 0);
+    let quote = old.sale.quote_trade_in(order, &[], cart.cost, false, 0);
     let links = [(SaleId(1), order), (SaleId(2), OrderId(900))];
-    let exchange = Exchange::quoted(links, (hold, partner), &tickets, &cart, quote.unwrap());
+    let exchange = Exchange::quoted(links, hold, partner, &tickets, &cart, quote.unwrap());
     let exchange = Arc::new(exchange.unwrap());
 
     let namesake = envelope("Ada", |tags, tag| (tags.name, tags.document) = (tag, 7));

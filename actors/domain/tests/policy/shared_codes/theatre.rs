@@ -113,7 +113,7 @@ impl Theatre {
             return;
         }
         while let Some((from, batch)) =
-            (0..4).find_map(|at| Some((at, self.actors[at].sale.deliveries(id(at)).next()?)))
+            (0..4).find_map(|at| Some((at, self.actors[at].sale.protocol().deliveries(id(at)).next()?)))
         {
             let to = batch.to.0 as usize - 1;
             let is_gone = self.deleted == Some(to);

@@ -43,8 +43,8 @@ fn after(amounts: &[i64]) -> (bool, i64, i64, bool) {
     for command in writes.chain([Service::Resolve { epoch: 1, since_ms: 0 }]) {
         assert!(matches!(apply(&mut organiser, command), Outcome::Done(_)));
     }
-    shop.run(organiser.next_batch(id, EVENT).delivery());
-    apply(&mut organiser, shop.sale.next_batch(EVENT, id).delivery());
+    shop.run(organiser.protocol().next_batch(id, EVENT).delivery());
+    apply(&mut organiser, shop.sale.protocol().next_batch(EVENT, id).delivery());
     assert_eq!(onsale_domain::sale::invariants::check(&organiser), []);
     let (payment, book) = (payment(&shop, order), &organiser.organiser().unwrap().bank);
     (
@@ -105,7 +105,7 @@ impl Paid {
     }
 
     fn deliver(&mut self) {
-        self.shop.run(self.organiser.next_batch(SaleId::of_organiser("Opera", 0), EVENT).delivery());
+        self.shop.run(self.organiser.protocol().next_batch(SaleId::of_organiser("Opera", 0), EVENT).delivery());
     }
 
     fn admits(&self) -> bool {
@@ -165,7 +165,10 @@ fn suspension_ends_if_the_book_has_lost_its_debit() {
     let resolve = || Service::Resolve { epoch: START_MS, since_ms: 0 };
     apply(&mut paid.organiser, resolve());
     paid.shop.run(resolve());
-    apply(&mut paid.organiser, paid.shop.sale.next_batch(EVENT, SaleId::of_organiser("Opera", 0)).delivery());
+    apply(
+        &mut paid.organiser,
+        paid.shop.sale.protocol().next_batch(EVENT, SaleId::of_organiser("Opera", 0)).delivery(),
+    );
     paid.deliver();
     assert!(paid.admits());
 }
@@ -225,7 +228,7 @@ fn transfer_counts_by_its_booking_day() {
         let shares = vec![Share { order: (EVENT, order), name: "line".into(), amount }];
         let bookings = vec![Booking { day, money: euros(amount), shares, ..Booking::default() }.into()];
         apply(&mut organiser, Service::WriteBookings { version: 0, bookings, texts: Default::default() });
-        shop.run(organiser.next_batch(id, EVENT).delivery());
+        shop.run(organiser.protocol().next_batch(id, EVENT).delivery());
         assert_eq!(tickets_and_refund(&shop, order), expected, "{booked} {uploaded} {amount}");
         assert!(!expected.0 || shop.sale.contact(order) == Some(&email("Ada")));
     }
@@ -244,7 +247,7 @@ fn upload(shop: &mut Shop, order: OrderId, (day, amount): (u64, i64), reopens: b
     let shares = vec![Share { order: (EVENT, order), name, amount }];
     let bookings = vec![Booking { day: day as i64, money: euros(amount), shares, ..Booking::default() }.into()];
     apply(&mut organiser, Service::WriteBookings { version: 0, bookings, texts: Default::default() });
-    shop.run(organiser.next_batch(id, EVENT).delivery());
+    shop.run(organiser.protocol().next_batch(id, EVENT).delivery());
 }
 
 #[test]

@@ -26,7 +26,6 @@ use onsale_domain::packages::seasons::MEMBER;
 use onsale_domain::packages::seasons::queries::GetPart;
 use onsale_engine::input::{CallerIdentity, ToRecord as _};
 use onsale_engine::seat_names::place_name;
-use onsale_money::till;
 use onsale_units::message;
 use tokio::time::{Instant, sleep};
 
@@ -84,7 +83,7 @@ impl BoxOfficeAdmin {
         let read = || self.node.query(event_id, move |sale, _| sale.season(order).cloned());
         // A retry only waits for the outcome.
         if read().await?.is_none() {
-            Box::pin(begin(self, &call.caller, event_id, key, request)).await?;
+            Box::pin(self.begin_season_sale(&call.caller, event_id, key, request)).await?;
         }
         let deadline = Instant::now() + RETRY_TIMEOUT;
         while Instant::now() < deadline {
@@ -93,8 +92,7 @@ impl BoxOfficeAdmin {
                 if let Some(refusal) = season.refusal.filter(|_| season.standing == SeasonStatus::Unsold) {
                     return Err(Problem::rejected(refusal.why).with("event_id", refusal.event.0).into());
                 }
-                let printed = self.print_order(event_id, key, order).await;
-                return Ok(printed.map_err(retry_unless_gone(key))?);
+                return Ok(self.print_order(event_id, key, order).await.map_err(retry_unless_gone(key))?);
             }
             sleep(POLL_INTERVAL).await;
         }
@@ -107,6 +105,55 @@ impl BoxOfficeAdmin {
         ReleaseSeason { event_id, hold_id }: ReleaseSeason,
     ) -> Answer<ReleasedSeason> {
         release(&self.node, &call.caller, event_id, call.key, hold_id).await
+    }
+
+    async fn begin_season_sale(
+        &self,
+        caller: &Caller,
+        event_id: u64,
+        key: IdempotencyKey,
+        request: CounterOrder,
+    ) -> Answer<()> {
+        if request.voucher.is_some() || !request.answers.is_empty() {
+            let reason = "a season ticket takes no voucher or answers at the counter. Leave them out";
+            return Err(Problem::bad_request(reason).into());
+        }
+        let method = PaymentMethod::of_reference(&request.payment_reference).into();
+        let (expected, tendered) = (request.total, request.tendered);
+        let (hold, payment, contact) = request.into_domain()?;
+        let (ids, partner, order) = (events(&self.node, event_id).await?, seller(caller).0, OrderId(key.0));
+        let SeasonCart { total, prices, .. } = read_holds(&self.node, &ids, hold).await?;
+        check_amounts(total, expected, tendered)?;
+        let replica = self.node.leading_replica(event_id)?;
+        self.node.read(&replica, move |sale, _| check_printable(sale, partner)).await??;
+        // The season code is derived from the ticket secret.
+        self.venue(&replica, key).await?;
+        if contact != Person::default() {
+            for &id in &ids {
+                let describe = Service::DescribeCheckout {
+                    order,
+                    hold: Some(hold),
+                    contact: Some(self.node.encrypt_for_part(id, partner, &contact).await?),
+                    holders: Vec::new(),
+                    group: 0,
+                };
+                self.node.command_as(seller(caller), id, step(key, 4), describe.into()).await?;
+            }
+        }
+        let sell = Service::SellSeasonAtCounter {
+            hold,
+            order,
+            events: ids.into_iter().map(SaleId).collect(),
+            payment,
+            tender: self.money.current_tender(caller, event_id, method).await,
+            prices: if Feature::LostSeasonParts.is_active_at(self.node.map().log_level()) {
+                prices
+            } else {
+                Vec::new()
+            },
+        };
+        self.node.command_as(seller(caller), event_id, key, sell.into()).await?;
+        Ok(())
     }
 }
 
@@ -149,7 +196,7 @@ async fn read_holds(node: &LocalNode, ids: &[u64], hold: HoldId) -> Answer<Seaso
         } else if cart.places.is_empty() {
             (cart.places, cart.currency) = (places, part.currency);
         } else if places != cart.places {
-            let name = node.event_entry(id)?.name.clone();
+            let name = node.event_entry(id)?.name;
             return Err(conflict(message!("season.plan", name)));
         } else if part.currency != cart.currency {
             return Err(Problem::rejected(Rejection::AnotherCurrency).with("event_id", id).into());
@@ -174,50 +221,4 @@ async fn release(
         released.extend(result.is_ok().then_some(id));
     }
     Ok(ReleasedSeason { event_ids: released })
-}
-
-async fn begin(
-    admin: &BoxOfficeAdmin,
-    caller: &Caller,
-    event_id: u64,
-    key: IdempotencyKey,
-    request: CounterOrder,
-) -> Answer<()> {
-    if request.voucher.is_some() || !request.answers.is_empty() {
-        return Err(
-            Problem::bad_request("a season ticket takes no voucher or answers at the counter. Leave them out").into()
-        );
-    }
-    let method = PaymentMethod::of_reference(&request.payment_reference).into();
-    let (expected, tendered) = (request.total, request.tendered);
-    let (hold, payment, contact) = request.into_domain()?;
-    let (ids, partner, order) = (events(&admin.node, event_id).await?, seller(caller).0, OrderId(key.0));
-    let SeasonCart { total, prices, .. } = read_holds(&admin.node, &ids, hold).await?;
-    check_amounts(total, expected, tendered)?;
-    let replica = admin.node.leading_replica(event_id)?;
-    admin.node.read(&replica, move |sale, _| check_printable(sale, partner)).await??;
-    // The season code is derived from the ticket secret.
-    admin.venue(&replica, key).await?;
-    if contact != Person::default() {
-        for &id in &ids {
-            let describe = Service::DescribeCheckout {
-                order,
-                hold: Some(hold),
-                contact: Some(admin.node.encrypt_for_part(id, partner, &contact).await?),
-                holders: Vec::new(),
-                group: 0,
-            };
-            admin.node.command_as(seller(caller), id, step(key, 4), describe.into()).await?;
-        }
-    }
-    let sell = Service::SellSeasonAtCounter {
-        hold,
-        order,
-        events: ids.into_iter().map(SaleId).collect(),
-        payment,
-        tender: till::current_tender(&admin.money, caller, event_id, method).await,
-        prices: if Feature::LostSeasonParts.is_active_at(admin.node.map().log_level()) { prices } else { Vec::new() },
-    };
-    admin.node.command_as(seller(caller), event_id, key, sell.into()).await?;
-    Ok(())
 }

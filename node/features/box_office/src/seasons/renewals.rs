@@ -16,7 +16,7 @@ use onsale_admin::type_erased::blocking;
 use onsale_api::call::Answer;
 use onsale_api::operations::box_office::seasons::{OfferRenewals, OpenRenewals, RenewalReport, UnavailableSeat};
 use onsale_api::problem::Problem;
-use onsale_api::text::id_text;
+use onsale_api::text::{id_text, time_text};
 use onsale_core::ids::{IdempotencyKey, OrderId, SaleId, SeatRef};
 use onsale_domain::command::Service;
 use onsale_domain::packages::seasons::queries::{FindUnavailable, ListHolders};
@@ -49,7 +49,7 @@ struct Holder {
 }
 
 async fn open(node: &LocalNode, event_id: u64, request: OpenRenewals) -> Answer<RenewalReport> {
-    let (season, previous) = (node.event_entry(event_id)?.details.season.clone(), request.previous_season);
+    let (season, previous) = (node.event_entry(event_id)?.details.season, request.previous_season);
     let (new_ids, overviews): (Vec<_>, Vec<_>) = events_to_sell(node, event_id).await?.into_iter().unzip();
     let until_ms = (node.zone(event_id).parse_time(request.until.trim()))
         .and_then(|ms| u64::try_from(ms).ok())
@@ -101,7 +101,7 @@ async fn keep_seats(node: &LocalNode, event_id: u64, period: &Period, all: Vec<O
 }
 
 async fn invite(node: &LocalNode, period: Period, new_ids: &[u64], old_ids: &[u64], holders: &[Holder]) -> Answer<()> {
-    let season = node.event_entry(new_ids[0])?.details.season.clone();
+    let season = node.event_entry(new_ids[0])?.details.season;
     let invitation = Arc::new(Invitation {
         period,
         season,
@@ -125,7 +125,7 @@ pub fn extend_to(node: &LocalNode, event_id: u64) -> BoxFuture<'_, Answer<()>> {
         let own = events.iter().find(|(id, _)| *id == event_id).map(|(_, it)| &it.renewal);
         let mut periods = events.iter().map(|(_, it)| &it.renewal);
         if let Some(period) = periods.find(|it| now_ms < it.until_ms && own.is_some_and(|own| own != *it)) {
-            let (previous_season, until) = (period.previous.clone(), onsale_api::text::time_text(period.until_ms));
+            let (previous_season, until) = (period.previous.clone(), time_text(period.until_ms));
             open(node, event_id, OpenRenewals { previous_season, until, preview: false }).await?;
         }
         Ok(())

@@ -112,12 +112,7 @@ impl Matching {
     }
 
     /// Says which terms do not carry over to the revised plan `map`.
-    pub fn warnings(
-        &self,
-        map: &SeatMap,
-        (before, after): (&Policy, &Policy),
-        prices: Option<&PriceList>,
-    ) -> Vec<Message> {
+    pub fn warnings(&self, map: &SeatMap, before: &Policy, after: &Policy, prices: Option<&PriceList>) -> Vec<Message> {
         let names = |sections: &mut dyn Iterator<Item = u16>| {
             let names = sections.take(NAMED_MAX).map(|it| map.sections[usize::from(it)].name.as_str());
             Some(Vec::from_iter(names).join(", ")).filter(|it| !it.is_empty())

@@ -49,9 +49,7 @@ impl EventAdmin {
         for event in &record.events {
             match self.node.event_entry(event.0) {
                 Ok(entry) if entry.organiser == organiser => {}
-                Ok(_) => {
-                    return Err(Problem::new(Reason::Conflict, message!("import.undo_moved")).permanent().into());
-                }
+                Ok(_) => return Err(Problem::new(Reason::Conflict, message!("import.undo_moved")).permanent().into()),
                 Err(_) => deleted.push(*event),
             }
         }
@@ -90,9 +88,7 @@ impl EventAdmin {
 
     /// Names the orders for which an event refuses, if this node has a replica of it.
     async fn check_orders_unused(&self, event_id: u64, id: u128) -> Answer<()> {
-        let Ok(replica) = self.node.replica(event_id) else {
-            return Ok(());
-        };
+        let Ok(replica) = self.node.replica(event_id) else { return Ok(()) };
         let numbers = self.node.read(&replica, move |sale, _| {
             let orders = sale.used_orders_of_import(id).take(NAMED_ORDERS_MAX);
             Vec::from_iter(orders.filter_map(|it| Some(sale.order_history(it)?.number.to_string())))

@@ -10,9 +10,10 @@ use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
 use onsale_api::revision::{Revised, set_capacities};
 use onsale_api::text::id_text;
-use onsale_plan::Imported;
 use onsale_plan::revision::{Hints, Wanted};
+use onsale_plan::{Imported, Options};
 use onsale_proto::channel::v1::SeatMap;
+use onsale_units::message;
 use onsale_units::text::same_in_order;
 use serde_json::value::RawValue;
 
@@ -45,12 +46,11 @@ impl EventAdmin {
         }
         let plan_version = request.plan_version.or(Some(map.version));
         let plan = if request.capacities.is_empty() {
-            let plan = self.wanted_plan(&call.caller, event_id, request.plan, request.hall_id);
-            let plan = plan.await?;
+            let plan = self.wanted_plan(&call.caller, event_id, request.plan, request.hall_id).await?;
             // A change that is meant for a whole series or venue must not bring back the hall that a date has left.
             let has_moved = self.node.read(&replica, |sale, _| sale.extensions().moved.last_request.is_some()).await?;
             if has_moved && !same_in_order(&plan.seat_map.name, &map.name) {
-                let reason = onsale_units::message!("revision.hall", map.name, plan.seat_map.name);
+                let reason = message!("revision.hall", map.name, plan.seat_map.name);
                 return Err(Problem::new(Reason::Conflict, reason).permanent().into());
             }
             // Names that were meant for another version get that version's refusal.
@@ -107,7 +107,6 @@ fn check_renames(renames: &[(String, String)], current: &SeatMap, wanted: &SeatM
 /// A saved hall was checked when it was saved.
 fn import(json: &[u8], is_new: bool) -> Result<Imported, Problem> {
     // The event may have been created from a file with duplicate IDs. Such seats are matched by their labels.
-    let options =
-        onsale_plan::Options { dedupe: true, requires_wheelchair_choice: is_new, ..onsale_plan::Options::default() };
+    let options = Options { dedupe: true, requires_wheelchair_choice: is_new, ..Options::default() };
     onsale_plan::read(json, &options).map_err(|error| Problem::new(Reason::InvalidPlan, error))
 }

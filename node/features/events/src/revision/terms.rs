@@ -11,11 +11,13 @@ use onsale_api::revision::{CategoryPrice, add_prices, admit_new_sections, rename
 use onsale_core::orders::PriceList;
 use onsale_domain::administration::plan::{NewPolicy, NewPrices};
 use onsale_domain::event::policy::Policy;
-use onsale_plan::revision::{seats, section_names};
+use onsale_plan::revision::{SectionChange, seats, section_names};
+use onsale_prices::Event;
 use onsale_proto::channel::v1::SeatMap;
 
 use super::{Prepared, Revision};
 use crate::EventAdmin;
+use crate::policy::Origin;
 
 impl EventAdmin {
     pub(super) async fn revise_terms(
@@ -41,7 +43,7 @@ impl EventAdmin {
             let renames = Renames::new(&before, &map, &revision.hints.renames);
             let policy = admit_new_sections(&stored_policy.source, &before, &map);
             let policy = renames.apply(revision.policy.as_deref(), &policy);
-            let list = compile_prices(&revision, (stored.as_deref(), &kept_codes), &renames, &map, start_ms);
+            let list = compile_prices(&revision, stored.as_deref(), &kept_codes, &renames, &map, start_ms);
             (policy, list, renames.keeps_sections, map)
         };
         let (source, list, keeps_sections, map) = self.node.parse(event_id, compile).await?;
@@ -60,7 +62,7 @@ impl EventAdmin {
             let list = list.as_ref().or(prices.as_ref()).map(|it| &it.list);
             let (policy, options, _) = self.compile_policy(caller, replica, &map, list, source).await?;
             if has_file {
-                self.check_sold_tickets(replica, &map, Arc::clone(&policy), true).await?;
+                self.check_sold_tickets(replica, &map, Arc::clone(&policy), Origin::File).await?;
             }
             report.changed |= is_edited;
             command.policy = Some(NewPolicy { replaces: fingerprint, policy, options: Arc::new(options) });
@@ -110,7 +112,8 @@ impl Renames {
 /// Returns the event's price list, if it has one, and the categories that lack a price.
 fn compile_prices(
     revision: &Revision,
-    (stored, kept_codes): (Option<&PriceList>, &price_list::KeptCodes),
+    stored: Option<&PriceList>,
+    kept_codes: &price_list::KeptCodes,
     renames: &Renames,
     map: &SeatMap,
     start_ms: i64,
@@ -128,7 +131,7 @@ fn compile_prices(
         if is_edited { price_list::read(text) } else { price_list::read_stored(text) }
     };
     let categories = Vec::from_iter(map.categories.iter().map(|it| it.name.as_str()));
-    let event = onsale_prices::Event { categories: &categories, ..onsale_prices::Event::default() };
+    let event = Event { categories: &categories, ..Event::default() };
     let (in_use, mut unpriced) = (price_list::categories_in_use(map), Vec::new());
     let missing = read(&source, is_edited)?.for_event(&event, &[]).1.without_price;
     for name in missing.into_iter().filter(|it| in_use.contains(it.as_str())) {
@@ -170,10 +173,9 @@ fn check_new_prices(revision: &Revision, parsed: Option<&onsale_prices::PriceLis
 }
 
 /// Checks that an index means the same seat on every leg of a changed vehicle, because a trip takes it on all of them.
-fn check_legs(policy: &Policy, map: &SeatMap, changes: &[onsale_plan::revision::SectionChange]) -> Result<(), Problem> {
+fn check_legs(policy: &Policy, map: &SeatMap, changes: &[SectionChange]) -> Result<(), Problem> {
     let labels = |leg: u16| {
-        let seats = seats(&map.sections[usize::from(leg)]);
-        seats.map(|(row, seat)| (!seat.retired).then_some((row, &seat.number)))
+        seats(&map.sections[usize::from(leg)]).map(|(row, seat)| (!seat.retired).then_some((row, &seat.number)))
     };
     let changed = BTreeSet::from_iter(changes.iter().map(|it| it.section));
     let coaches = policy.inventory.line.iter().flat_map(|line| &line.coaches);

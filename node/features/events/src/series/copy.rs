@@ -29,7 +29,7 @@ use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{PutListing, PutSeriesMember};
 use onsale_map::{MapRejection, SaleState};
 use onsale_prices::dates::MovedSlots;
-use onsale_units::Message;
+use onsale_units::{Message, message};
 use serde_json::value::RawValue;
 
 use crate::EventAdmin;
@@ -82,9 +82,9 @@ impl EventAdmin {
         let zone = original.zone.name();
         if zone == "UTC" || zone.starts_with(['+', '-']) {
             if self.node.has_public_url() && !original.summary.entry.test_mode {
-                return Err(Problem::bad_request(onsale_units::message!("setup.zone_needed", zone)).into());
+                return Err(Problem::bad_request(message!("setup.zone_needed", zone)).into());
             }
-            original.warnings.push(onsale_units::message!("setup.zone", zone));
+            original.warnings.push(message!("setup.zone", zone));
         }
         Ok(original)
     }
@@ -98,7 +98,7 @@ impl EventAdmin {
                 details.venue.clone_from(&entry.venue);
                 details.address = entry.address.clone().unwrap_or_default();
                 details.city = self.read_listing(entry.event_id)?.city;
-                source.warnings.push(onsale_units::message!("setup.hall", entry.venue));
+                source.warnings.push(message!("setup.hall", entry.venue));
             }
             let access = source.listing.as_deref().and_then(DraftAccess::of);
             source.listing = Some(Arc::new(requests::listing(entry.event_id, details.to_listing(), access)?));
@@ -159,17 +159,17 @@ impl EventAdmin {
         let entry = &mut source.summary.entry;
         let is_test = copy.test_mode || copy.rehearsal;
         if entry.test_mode && !is_test {
-            source.warnings.push(onsale_units::message!("setup.test"));
+            source.warnings.push(message!("setup.test"));
         }
         entry.test_mode = is_test;
         if source.has_slots && by_ms == 0 && !entry.test_mode {
-            return Err(Problem::bad_request(onsale_units::message!("setup.slots")).into());
+            return Err(Problem::bad_request(message!("setup.slots")).into());
         }
         let layout = self.node.read_layout(event_id).await?.map;
         let slots = MovedSlots::new(&onsale_plan::slots::starts(&layout), by_ms);
         source.plan.plan = RawValue::from_string(slots.rename(source.plan.plan.get())).map_err(internal)?;
         if !slots.is_empty() && by_ms % WEEK_MS != 0 {
-            source.warnings.push(onsale_units::message!("setup.weekdays"));
+            source.warnings.push(message!("setup.weekdays"));
         }
         let listing = Arc::make_mut(source.listing.get_or_insert_default());
         let is_private = DraftAccess::of(listing).is_some_and(|it| it != DraftAccess::UntilOpening);
@@ -188,12 +188,12 @@ impl EventAdmin {
         let opens_ms = entry.sale_opens_at.as_deref().and_then(timestamp::parse);
         if opens_ms.is_some_and(|at_ms| at_ms + by_ms <= now_ms) {
             entry.sale_opens_at = None;
-            source.warnings.push(onsale_units::message!("setup.opening"));
+            source.warnings.push(message!("setup.opening"));
         }
         let reusable = if copy.allow_reuse { Vec::new() } else { self.reusable_codes(event_id).await? };
         if !reusable.is_empty() {
             source.prices = source.prices.take().map(|text| onsale_prices::without_codes(&text, &reusable));
-            source.warnings.extend(reusable.iter().map(|it| onsale_units::message!("setup.codes", it.id)));
+            source.warnings.extend(reusable.iter().map(|it| message!("setup.codes", it.id)));
         }
         if copy.rehearsal {
             (entry.ends_at, entry.sale_opens_at, entry.sale_closes_at) = (None, None, None);
@@ -202,7 +202,7 @@ impl EventAdmin {
             self.check_copied_policy(event_id).await?;
             source.offers = self.series_limits(event_id).await?;
             for terms in &source.offers {
-                let warning = onsale_units::message!("shared.copy", terms.target.id);
+                let warning = message!("shared.copy", terms.target.id);
                 source.warnings.push(warning);
             }
         }
@@ -211,15 +211,14 @@ impl EventAdmin {
 
     /// Checks that a copy can get this event's policy, so that a refusal leaves no event behind.
     pub(crate) async fn check_copied_policy(&self, event_id: u64) -> Answer<()> {
-        let policy = self.node.query(event_id, |sale, _| Arc::clone(sale.policy())).await?;
+        let policy = self.current_policy(event_id).await?;
         if let Some(terms) = &policy.bank_transfer
             && onsale_money::bank_transfers::qr_iban_problem(&policy).is_some()
         {
-            let reason = onsale_units::message!("bank.qr_iban_copy", terms.account.iban);
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request(message!("bank.qr_iban_copy", terms.account.iban)).into());
         }
         if self.node.has_safe_defaults() && !onsale_prices::policy::entry_faults(&policy).is_empty() {
-            return Err(Problem::bad_request(onsale_units::message!("entry.copy")).into());
+            return Err(Problem::bad_request(message!("entry.copy")).into());
         }
         self.node.check_copied_destinations(event_id, &policy).await
     }
@@ -260,7 +259,7 @@ impl EventAdmin {
         let event = self.node.performance(event_id)?;
         let mut warnings = Vec::new();
         if has_room {
-            warnings.push(onsale_units::message!("setup.rooms"));
+            warnings.push(message!("setup.rooms"));
         }
         let seats = replica
             // `false` skips the check for an up-to-date replica, which `fresh_replica` made above.
@@ -270,7 +269,7 @@ impl EventAdmin {
         let series_id = self.node.map().series_of(event_id).unwrap_or(event_id);
         // The copy could not get these prices, and would be left without any.
         if let Some(id) = prices.iter().flat_map(|(_, it)| self.revealing_types(&it.list)).next() {
-            return Err(Problem::bad_request(onsale_units::message!("terms.type_code", id)).into());
+            return Err(Problem::bad_request(message!("terms.type_code", id)).into());
         }
         // A copy would sell tickets that look like gift cards, but are worth nothing.
         if self.node.read(&replica, |sale, _| sale.sells_gift_cards()).await? {
@@ -311,7 +310,7 @@ impl EventAdmin {
         }
         // These reads belong together only if no revision came between them.
         if self.node.read(&replica, |sale, _| sale.plan_version()).await? != version {
-            return Err(Problem::new(Reason::Busy, onsale_units::message!("revision.outdated")).into());
+            return Err(Problem::new(Reason::Busy, message!("revision.outdated")).into());
         }
         Ok(source)
     }

@@ -29,8 +29,7 @@ fn get<'a>(values: &'a Values, name: &str) -> &'a str {
 }
 
 fn differences(one: &Values, other: &Values) -> BTreeSet<String> {
-    let names = one.keys().chain(other.keys());
-    names.filter(|name| one.get(*name) != other.get(*name)).cloned().collect()
+    one.keys().chain(other.keys()).filter(|name| one.get(*name) != other.get(*name)).cloned().collect()
 }
 
 /// Returns the most frequent value of each field. Of equally frequent ones, that of the earliest date wins.

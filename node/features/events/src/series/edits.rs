@@ -51,9 +51,7 @@ impl EventAdmin {
     ) -> Answer<(u64, Vec<EventEntry>)> {
         let mut events = self.node.series(caller, event_id)?.events;
         match task {
-            SeriesTask::Change(change) => {
-                return self.select_performances(caller, event_id, change);
-            }
+            SeriesTask::Change(change) => return self.select_performances(caller, event_id, change),
             SeriesTask::Describe(_) => {
                 let organiser = self.node.event_entry(event_id)?.organiser;
                 events.retain(|it| it.organiser == organiser);

@@ -165,8 +165,7 @@ impl<'a> Job<'a> {
         };
         let unreachable =
             |failure: ForwardError| Problem::new(Reason::NodeUnreachable, format!("node {node} {failure}"));
-        let sending = self.admin.node.parts.forward.send(&address, request);
-        let response = sending.await.map_err(unreachable)?;
+        let response = self.admin.node.parts.forward.send(&address, request).await.map_err(unreachable)?;
         let is_success = response.status < 300;
         let stream = response.into_stream();
         let parts: Vec<Bytes> = stream.try_collect().await.map_err(unreachable)?;

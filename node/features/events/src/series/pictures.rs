@@ -59,13 +59,11 @@ impl EventAdmin {
             return Ok(false);
         }
         let ids = Vec::from_iter(ids);
-        let pin = Change::PinUploads(PinUploads { series_id, ids });
-        self.node.change_for_organiser(organiser, pin).await?;
+        self.node.change_for_organiser(organiser, Change::PinUploads(PinUploads { series_id, ids })).await?;
         Ok(true)
     }
 }
 
 fn pictures(values: &Values) -> impl Iterator<Item = String> + use<> {
-    let media = SharedDetails::from_values(values).media.into_iter();
-    media.map(|it| it.upload).filter(|id| !id.is_empty())
+    SharedDetails::from_values(values).media.into_iter().map(|it| it.upload).filter(|id| !id.is_empty())
 }

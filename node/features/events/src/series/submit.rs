@@ -107,8 +107,7 @@ impl EventAdmin {
             PerformanceResult { event_id: Some(event.event_id), starts_at: event.starts_at_local, ..result }
         });
         let rows: Vec<_> = rows.collect();
-        let mut errors = rows.iter().filter_map(|it| it.error.as_ref());
-        let refusal = errors.find(|it| !it.is(Reason::UnknownOutcome));
+        let refusal = rows.iter().filter_map(|it| it.error.as_ref()).find(|it| !it.is(Reason::UnknownOutcome));
         let has_changed = rows.iter().any(|it| matches!(it.outcome, PerformanceOutcome::Changed));
         if refusal.is_some() || (may_be_refused && !has_changed) {
             Box::pin(self.record_series_outcome(refusal, waiting > 0)).await;
@@ -118,9 +117,7 @@ impl EventAdmin {
 
     /// Adds an outcome that no date's command records to the cluster's audit log.
     async fn record_series_outcome(&self, refusal: Option<&Problem>, is_unfinished: bool) {
-        let Some(Ok(record)) = self.node.principal().map(Byline::decode) else {
-            return;
-        };
+        let Some(Ok(record)) = self.node.principal().map(Byline::decode) else { return };
         let author = Author::new(&Byline {
             refusal: refusal.map(|it| it.reason.clone()).unwrap_or_default(),
             is_outcome_unknown: refusal.is_none() && is_unfinished,

@@ -77,8 +77,7 @@ impl Report {
     /// Returns the result, whose messages have their IDs again.
     pub fn into_result(self) -> PerformanceResult {
         let Report { mut result, messages } = self;
-        let ids = messages.into_iter();
-        let ids = Vec::from_iter(ids.map(|(text, (id, arguments))| MessageId { id, arguments, text }));
+        let ids = Vec::from_iter(messages.into_iter().map(|(text, (id, arguments))| MessageId { id, arguments, text }));
         let detail = result.error.as_mut().map(|it| &mut it.detail);
         for message in result.notes.iter_mut().chain(detail) {
             *message = Message::quoting(message.as_str(), &ids);
@@ -152,13 +151,10 @@ impl SeriesEditor for Worker {
 impl EventAdmin {
     /// Returns whether a failing edit has to be given up. One that brings new details never is.
     async fn blocks_later_edits(&self, event_id: u64, update: &SeriesUpdate) -> bool {
-        let Some(edit) = &update.edit else {
-            return false;
-        };
+        let Some(edit) = &update.edit else { return false };
         let version = edit.version;
         let has_later = self.node.query(event_id, move |sale, _| {
-            let updates = sale.extensions().series.updates.iter();
-            updates.flat_map(|it| &it.edit).any(|it| it.version > version)
+            sale.extensions().series.updates.iter().flat_map(|it| &it.edit).any(|it| it.version > version)
         });
         update.details.version <= update.since
             && self.node.confirmed_ms().saturating_sub(version) >= BLOCKING_MS_MAX
@@ -179,8 +175,7 @@ impl EventAdmin {
         request: Option<Request>,
     ) -> Answer<(PerformanceOutcome, Vec<Message>)> {
         if SaleId::of_organiser(&self.node.event_entry(event_id)?.organiser, 0) != update.organiser {
-            let reason = "this performance now belongs to another organiser";
-            return Err(Problem::new(Reason::Forbidden, reason).into());
+            return Err(Problem::new(Reason::Forbidden, "this performance now belongs to another organiser").into());
         }
         let roles = Roles::new(request.iter().flat_map(|it| &it.roles).filter_map(|it| Role::read(it)));
         let caller = Caller {

@@ -54,9 +54,7 @@ impl EventAdmin {
                 Some(event) => only.filter(|_| !has_confirmed(&overview, event, series)),
                 None => overview.offers.iter().find_map(|it| it.unconfirmed.first().copied()),
             };
-            let Some(missing) = missing else {
-                return Ok(());
-            };
+            let Some(missing) = missing else { return Ok(()) };
             self.update_offer_events(&organiser, &overview).await?;
             pause(deadline, missing.0).await?;
         }

@@ -36,8 +36,8 @@ impl EventAdmin {
         if self.node.map().series_of(event_id).is_none() {
             return Ok(Vec::new());
         }
-        let prices = self.node.query(event_id, |sale, _| sale.price_list()).await?;
-        let Some((_, prices)) = prices.filter(|(_, it)| it.list.single_use_targets().next().is_some()) else {
+        let prices = self.current_prices(event_id).await?;
+        let Some(prices) = prices.filter(|it| it.list.single_use_targets().next().is_some()) else {
             return Ok(Vec::new());
         };
         let warnings = self.share_single_use_codes(event_id, &prices.list).await?;
@@ -62,9 +62,7 @@ impl EventAdmin {
     /// Returns the rules and ticket types whose listed single-use codes would work once more in a copy.
     pub(crate) async fn reusable_codes(&self, event_id: u64) -> Answer<Vec<Target>> {
         let read = self.node.query(event_id, |sale, _| {
-            let Some((_, prices)) = sale.price_list() else {
-                return Vec::new();
-            };
+            let Some((_, prices)) = sale.price_list() else { return Vec::new() };
             let mut targets = BTreeSet::from_iter(prices.list.single_use_targets());
             for (.., terms) in sale.shared_offers() {
                 let is_single_use = terms.uses_per_code == Some(1) || terms.uses == Some(1);

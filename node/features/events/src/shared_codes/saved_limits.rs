@@ -18,9 +18,7 @@ impl EventAdmin {
             let offers = Vec::from_iter(sale.shared_offers().map(|(_, id, terms)| (id, terms.target.clone())));
             (offers, sale.price_list().map(|(_, it)| it))
         });
-        let (offers, Some(old)) = read.await? else {
-            return Ok(Vec::new());
-        };
+        let (offers, Some(old)) = read.await? else { return Ok(Vec::new()) };
         let (entry, mut notes) = (self.node.event_entry(event_id)?, Vec::new());
         for (id, target) in offers {
             let [Some(old), Some(new)] = [&old.list, new].map(|list| Terms::from_list(list, target.clone(), None))
@@ -31,9 +29,7 @@ impl EventAdmin {
                 continue;
             }
             let overview = self.node.query_organiser(&entry.organiser, &ALL_OFFERS).await?;
-            let Some(shared) = overview.offers.into_iter().find(|it| it.id == id).map(|it| it.terms) else {
-                continue;
-            };
+            let Some(shared) = overview.offers.into_iter().find(|it| it.id == id).map(|it| it.terms) else { continue };
             // Trying something in test mode must not change the limits of the organiser's other events.
             let may_follow = !entry.test_mode || shared.series.is_some();
             let terms = if may_follow { followed(&shared, &old, &new) } else { shared.clone() };

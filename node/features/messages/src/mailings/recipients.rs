@@ -16,7 +16,7 @@ use onsale_domain::customers::{FindContacts, Key, KeyRange};
 use onsale_engine::customers::holders::FoundHolder;
 use onsale_engine::routing::Router as _;
 use onsale_map::SaleState;
-use onsale_units::Message;
+use onsale_units::{Message, message};
 
 use crate::MessageAdmin;
 
@@ -154,7 +154,7 @@ impl<'a> Recipients<'a> {
 
     pub(crate) fn default_route(self) -> Result<Arc<Destination>, Problem> {
         if !self.admin.node.sends_email(self.organiser) {
-            return Err(conflict(onsale_units::message!("mailing.no_server")));
+            return Err(conflict(message!("mailing.no_server")));
         }
         self.admin.node.dispatcher().default_route(self.organiser).map_err(conflict)
     }

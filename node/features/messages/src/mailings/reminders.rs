@@ -71,8 +71,7 @@ async fn remind(node: &LocalNode, organiser: &str, replica: &SaleHandle, seen: &
             sale.event_reminder_ms().filter(|_| !sale.policy().is_silent && sale.vault().live_count() > 0)?;
         Some((before_ms, sale.starts_to_remind_of(now_ms), sale.policy().destinations.clone()))
     };
-    let read = replica.read_or_cached(read, |_: &ArchiveSummary| Some(None));
-    let (before_ms, due, listed) = read.await.ok()??;
+    let (before_ms, due, listed) = replica.read_or_cached(read, |_: &ArchiveSummary| Some(None)).await.ok()??;
     let due = BTreeSet::from_iter(due.into_iter().take(STARTS_MAX));
     let reminded_starts_ms = &due - &seen.starts_ms;
     let send_at_ms = reminded_starts_ms.first()?.saturating_sub(before_ms);
@@ -83,7 +82,6 @@ async fn remind(node: &LocalNode, organiser: &str, replica: &SaleHandle, seen: &
     let audience = Audience::Holders { event: replica.id(), series: None, filter };
     let content =
         Box::new(Content { id: hash_key(audience.to_bytes()), audience, texts: Vec::new(), send_at_ms, expected: 0 });
-    let command = Service::CreateMailing { content };
-    node.run_for_organiser(organiser, IdempotencyKey(0), command).await.ok()?;
+    node.run_for_organiser(organiser, IdempotencyKey(0), Service::CreateMailing { content }).await.ok()?;
     Some(due)
 }

@@ -122,9 +122,7 @@ impl Sender {
                 }
             }
             while let Some(joined) = window.attempts.join_next().await {
-                let Ok((key, result)) = joined else {
-                    return;
-                };
+                let Ok((key, result)) = joined else { return };
                 window.settle(key, result);
             }
             if let Ok(customers) = self.admin.customers.customer_client() {
@@ -201,9 +199,7 @@ impl Sender {
             let mut turn = None;
             if let Some(route) = route {
                 let waiting = route.bulk_turn(self.admin.assumed_quota(), window.sent_in_a_day);
-                let Ok(granted) = timeout_at(deadline, waiting).await else {
-                    break;
-                };
+                let Ok(granted) = timeout_at(deadline, waiting).await else { break };
                 window.sent_in_a_day = window.sent_in_a_day.saturating_add(1);
                 turn = Some(granted.map_err(|reason| Problem::new(Reason::Busy, reason))?);
             }

@@ -29,8 +29,8 @@ impl MoneyAdmin {
         while !*self.node.parts.leaving.borrow() {
             let mut found = Findings::default();
             if from_ms < end_ms {
-                let times = (from_ms / 1_000, self.node.now_ms() / 1_000);
-                let read = self.node.provider_client.changes(provider, times, onsale_statements::entries);
+                let (from_s, now_s) = (from_ms / 1_000, self.node.now_ms() / 1_000);
+                let read = self.node.provider_client.changes(provider, from_s, now_s, onsale_statements::entries);
                 let changes = read.await.map_err(|failure| failure.to_string())?;
                 found = self.repair(provider, changes.payments, &Scope::Fees).await?;
                 from_ms = if changes.is_latest { end_ms } else { changes.until_s * 1_000 };

@@ -73,15 +73,13 @@ impl MoneyAdmin {
             } else if self.node.providers().serves(provider, SaleId(event)) {
                 for batch in payments.chunks(BATCH) {
                     if result.is_ok() {
-                        result = self.repair_batch(provider, (event, batch), scope, &mut found).await;
+                        result = self.repair_batch(provider, event, batch, scope, &mut found).await;
                     }
                 }
             }
             failure = failure.or(result.err().map(|reason| format!("event {event}: {reason}")));
         }
-        let Some(failure) = failure else {
-            return Ok(found);
-        };
+        let Some(failure) = failure else { return Ok(found) };
         // The retry cannot find again what was repaired now.
         let store =
             self.update_comparison(provider.name.as_str(), |it, _| state::replace(it, &Default::default(), &found));
@@ -110,7 +108,8 @@ impl MoneyAdmin {
     async fn repair_batch(
         &self,
         provider: &Provider,
-        (event, batch): (u64, &[(PaymentId, PaymentStatus)]),
+        event: u64,
+        batch: &[(PaymentId, PaymentStatus)],
         scope: &Scope,
         found: &mut Findings,
     ) -> Result<(), String> {
@@ -118,8 +117,8 @@ impl MoneyAdmin {
         let mut cases = Vec::new();
         for ((payment, status), record) in batch.iter().zip(&records) {
             for charge in &status.charges {
-                let subject = (*payment, status, charge);
-                cases.extend(self.find_gaps(provider, subject, record.as_ref(), scope, found));
+                let case = Case { payment: *payment, status, charge, gaps: Vec::new() };
+                cases.extend(self.find_gaps(provider, case, record.as_ref(), scope, found));
             }
         }
         if cases.is_empty() {
@@ -161,7 +160,7 @@ impl MoneyAdmin {
                 continue;
             }
             let record = charge_record(record.as_ref(), provider, case.charge);
-            let gaps = self.node.providers().gaps(provider, (case.status, case.charge), record).unwrap_or_default();
+            let gaps = self.node.providers().gaps(provider, case.status, case.charge, record).unwrap_or_default();
             commands.extend((!gaps.is_empty()).then(|| commands_of(&gaps)));
             for gap in gaps {
                 if case.gaps.iter().all(|it| (it.kind, it.money) != (gap.kind, gap.money)) {
@@ -172,20 +171,21 @@ impl MoneyAdmin {
         commands
     }
 
-    /// Returns a charge's gaps, if it has any and this account may repair them.
+    /// Returns a case with its gaps, if it has any and this account may repair them.
     fn find_gaps<'a>(
         &self,
         provider: &Provider,
-        (payment, status, charge): (PaymentId, &'a PaymentStatus, &'a Charge),
+        case: Case<'a>,
         record: Option<&PaymentRecord>,
         scope: &Scope,
         found: &mut Findings,
     ) -> Option<Case<'a>> {
+        let Case { payment, status, charge, .. } = case;
         let recorded = charge_record(record, provider, charge);
         if *scope == Scope::Fees {
-            let mut gaps = self.node.providers().gaps(provider, (status, charge), Some(recorded?)).ok()?;
+            let mut gaps = self.node.providers().gaps(provider, status, charge, Some(recorded?)).ok()?;
             gaps.retain(|it| it.kind == Kind::PlatformFee);
-            return (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps });
+            return (!gaps.is_empty()).then_some(Case { gaps, ..case });
         }
         let is_own = match record {
             // Two accounts can be one merchant, and the other one compares this payment.
@@ -214,11 +214,11 @@ impl MoneyAdmin {
         if charge.id.is_empty() {
             return None;
         }
-        let Ok(gaps) = self.node.providers().gaps(provider, (status, charge), recorded) else {
+        let Ok(gaps) = self.node.providers().gaps(provider, status, charge, recorded) else {
             found.add_difference(difference(Kind::Charge));
             return None;
         };
-        (!gaps.is_empty()).then_some(Case { payment, status, charge, gaps })
+        (!gaps.is_empty()).then_some(Case { gaps, ..case })
     }
 
     /// Sorts a charge's gaps into repairs and differences. A gap is no difference unless every command was `is_answered`.
@@ -231,7 +231,7 @@ impl MoneyAdmin {
         found: &mut Findings,
     ) {
         let finding = |kind, money| finding(kind, case.payment, case.charge, money, self.node.now_ms());
-        let left = self.node.providers().gaps(provider, (case.status, case.charge), record).unwrap_or_default();
+        let left = self.node.providers().gaps(provider, case.status, case.charge, record).unwrap_or_default();
         let is_left = |gap: &Gap| left.iter().any(|it| (it.kind, it.money) == (gap.kind, gap.money));
         for gap in &case.gaps {
             if !is_left(gap) {

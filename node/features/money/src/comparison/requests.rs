@@ -30,7 +30,8 @@ impl MoneyAdmin {
     /// platform's.
     async fn list_payment_comparisons(&self, call: &Call, _: ListPaymentComparisons) -> Answer<PaymentComparisons> {
         let (map, now_ms) = (self.node.map(), self.node.now_ms());
-        let accounts = visible(self, &call.caller).into_iter().map(|name| show(&state::current(&map, &name, now_ms)));
+        let accounts =
+            self.visible_accounts(&call.caller).into_iter().map(|name| show(&state::current(&map, &name, now_ms)));
         Ok(PaymentComparisons { accounts: accounts.collect() })
     }
 
@@ -40,7 +41,7 @@ impl MoneyAdmin {
         call: &Call,
         ComparePaymentAccount { account: name, body: request }: ComparePaymentAccount,
     ) -> Answer<PaymentComparison> {
-        let name = find(self, &call.caller, &name)?;
+        let name = self.find_compared_account(&call.caller, &name)?;
         if self.node.map().is_copy() {
             return Err(Problem::new(Reason::Conflict, "this is a test copy, which calls no payment provider").into());
         }
@@ -57,27 +58,27 @@ impl MoneyAdmin {
         call: &Call,
         DismissPaymentDifferences { account: name, body: request }: DismissPaymentDifferences,
     ) -> Answer<PaymentComparison> {
-        let (name, charge) = (find(self, &call.caller, &name)?, request.charge.trim());
+        let (name, charge) = (self.find_compared_account(&call.caller, &name)?, request.charge.trim());
         Ok(show(&self.update_comparison(&name, |it, _| it.differences.retain(|it| it.charge != charge)).await?))
     }
-}
 
-fn visible(admin: &MoneyAdmin, caller: &Caller) -> Vec<String> {
-    let (map, mut names) = (admin.node.map(), admin.accounts_to_compare());
-    // An account that has left the configuration raises its alert until its differences are dismissed.
-    let removed = map.comparisons.values().filter(|it| !it.differences.is_empty() && !names.contains(&it.account));
-    let removed = Vec::from_iter(removed.map(|it| it.account.clone()));
-    names.extend(removed);
-    names.retain(|name| {
-        map.payment_accounts.get(name).map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
-    });
-    names
-}
+    fn visible_accounts(&self, caller: &Caller) -> Vec<String> {
+        let (map, mut names) = (self.node.map(), self.accounts_to_compare());
+        // An account that has left the configuration raises its alert until its differences are dismissed.
+        let removed = map.comparisons.values().filter(|it| !it.differences.is_empty() && !names.contains(&it.account));
+        let removed = Vec::from_iter(removed.map(|it| it.account.clone()));
+        names.extend(removed);
+        names.retain(|name| {
+            map.payment_accounts.get(name).map_or(caller.organiser.is_none(), |it| caller.can_access(&it.organiser))
+        });
+        names
+    }
 
-fn find(admin: &MoneyAdmin, caller: &Caller, name: &str) -> Result<String, Problem> {
-    admin.node.require_level(PROVIDER_COMPARISONS)?;
-    let found = visible(admin, caller).into_iter().find(|it| it.eq_ignore_ascii_case(name));
-    found.ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
+    fn find_compared_account(&self, caller: &Caller, name: &str) -> Result<String, Problem> {
+        self.node.require_level(PROVIDER_COMPARISONS)?;
+        let found = self.visible_accounts(caller).into_iter().find(|it| it.eq_ignore_ascii_case(name));
+        found.ok_or_else(|| Problem::new(Reason::UnknownPath, "there is no such payment account"))
+    }
 }
 
 fn parse_since(node: &LocalNode, name: &str, text: &str) -> Result<u64, Problem> {

@@ -71,7 +71,7 @@ impl MoneyAdmin {
                 return Ok(comparison);
             }
             comparison.revision += 1;
-            match Box::pin(self.node.parts.cluster.change_map(Change::PutComparison(comparison.clone()))).await {
+            match self.node.parts.cluster.change_map(Change::PutComparison(comparison.clone())).await {
                 Ok(_) => return Ok(comparison),
                 Err(MapFailure::Rejected(MapRejection::EpochMoved)) => {
                     tokio::time::sleep(std::time::Duration::from_millis(50)).await;

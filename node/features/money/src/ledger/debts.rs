@@ -80,7 +80,7 @@ impl DebtTotals {
 }
 
 impl MoneyAdmin {
-    async fn list_debts(&self, _: &Call, ListDebts { event_id, query }: ListDebts) -> Answer<responses::DebtList> {
+    async fn list_debts(&self, _: &Call, ListDebts { event_id, query }: ListDebts) -> Answer<DebtList> {
         let id = query.debt_id.as_deref();
         let id = id.map(|id| requests::id("debt_id", id)).transpose()?;
         let partner = query.partner_id.map(|id| self.partner_id(id)).transpose()?;
@@ -103,8 +103,7 @@ impl MoneyAdmin {
                 total -= unassigned;
             }
             let mut transfers = if partner.is_none() { transfer_rows(sale, event_id, id) } else { Vec::new() };
-            let amounts = transfers.iter().filter(|row| row.currency == currency);
-            let amounts = amounts.map(|row| row.amount);
+            let amounts = transfers.iter().filter(|row| row.currency == currency).map(|row| row.amount);
             let transfers_total = amounts.fold(0, i64::saturating_add);
             transfers.truncate(ROWS_MAX);
             DebtList {

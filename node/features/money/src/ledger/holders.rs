@@ -10,7 +10,7 @@ use onsale_api::call::Answer;
 use onsale_api::ledger::AccountHolder;
 use onsale_api::operations::money::ledger::SetHolder;
 use onsale_api::problem::Problem;
-use onsale_api::responses::{self, HolderChange};
+use onsale_api::responses::HolderChange;
 use onsale_core::features::Feature;
 use onsale_core::ids::{IdempotencyKey, SaleId};
 use onsale_core::orders::Payment;
@@ -131,11 +131,7 @@ impl MoneyAdmin {
         })
     }
 
-    async fn set_holder(
-        &self,
-        call: &Call,
-        SetHolder { event_id, body: request }: SetHolder,
-    ) -> Answer<responses::HolderChange> {
+    async fn set_holder(&self, call: &Call, SetHolder { event_id, body: request }: SetHolder) -> Answer<HolderChange> {
         let mut used = self.node.query(event_id, Accounts::read).await?;
         let offered = self.node.providers().of_event(SaleId(event_id));
         used.providers.extend(offered.iter().map(|it| it.name));
@@ -170,8 +166,7 @@ impl MoneyAdmin {
     /// paid through one of its own.
     pub(super) async fn direct_payout(&self, event_id: u64, service: &mut Service, organiser: &str) -> Answer<()> {
         let Service::RecordTransfer { transfer: transfer @ Transfer::OrganiserPaid, amount, .. } = service else {
-            let reason = "organiser: applies only to organiser_paid and organiser_paid_in";
-            return Err(Problem::bad_request(reason).into());
+            return Err(Problem::bad_request("organiser: applies only to organiser_paid and organiser_paid_in").into());
         };
         let event = self.node.event_entry(event_id)?;
         let holders = self.node.query(event_id, |sale, _| Arc::clone(&sale.extensions().holders)).await?;

@@ -4,7 +4,7 @@
 use std::collections::HashMap;
 
 use onsale_core::ids::{OrderId, PartnerId};
-use onsale_core::orders::{ChargeDisposition, DisputeStage, Payment};
+use onsale_core::orders::{ChargeDisposition, DisputeStage, OutsideKind, Payment};
 use onsale_domain::Sale;
 use onsale_domain::money::ledger::{Account, Cause, Ledger};
 use onsale_domain::orders::season_part::SeasonStatus;
@@ -25,8 +25,7 @@ pub(crate) type PostingTimes = HashMap<OrderId, Vec<(i64, u64)>>;
 pub(crate) fn posting_times(ledger: &Ledger) -> PostingTimes {
     let mut times = PostingTimes::new();
     for posting in ledger.postings().filter(|it| it.cause != Cause::Transfer) {
-        let legs = posting.legs.iter();
-        let at_provider = legs.filter(|leg| matches!(leg.account, Account::Held { .. }));
+        let at_provider = posting.legs.iter().filter(|leg| matches!(leg.account, Account::Held { .. }));
         for leg in at_provider {
             let entries = times.entry(posting.order).or_default();
             entries.push((leg.amount, posting.at_ms));
@@ -45,7 +44,7 @@ impl Collector {
     }
 
     /// Returns the order at `index`, or `None` if this collector moved no money for it.
-    pub(crate) fn order_at(&self, (event, sale): (u64, &Sale), index: u32, times: &PostingTimes) -> Option<Order> {
+    pub(crate) fn order_at(&self, event: u64, sale: &Sale, index: u32, times: &PostingTimes) -> Option<Order> {
         let (id, source, reference, mut movements) = match self {
             Collector::Provider(name) => {
                 let payment = sale.payment_at(index)?;
@@ -75,8 +74,7 @@ impl Collector {
         let parts = season_parts(sale, id) + usize::from(sale.lent(source) > 0);
         let has_charge = movements.iter().any(|it| it.kind == Kind::Charge);
         let has_refund = movements.iter().any(|it| it.kind == Kind::Refund);
-        let amounts = movements.iter().map(|movement| movement.amount);
-        let net = amounts.fold(0, i64::saturating_add);
+        let net = movements.iter().map(|movement| movement.amount).fold(0, i64::saturating_add);
         let pays_for_tickets = !funded.is_empty() || parts > 0;
         // Money that was deliberately kept gets a refund of zero, so that it is not reported as a payment without
         // tickets.
@@ -111,8 +109,7 @@ fn is_retained(sale: &Sale, order: OrderId) -> bool {
 fn season_parts(sale: &Sale, order: OrderId) -> usize {
     let sold = sale.season(order).filter(|it| it.standing == SeasonStatus::Sold);
     // `kept` has each event's share of the payment that has not been refunded.
-    let shares = sold.into_iter().flat_map(|season| &season.kept);
-    shares.filter(|(_, amount)| *amount > 0).count()
+    sold.into_iter().flat_map(|season| &season.kept).filter(|(_, amount)| *amount > 0).count()
 }
 
 /// Lists a payment's charges, refunds and disputes at one provider.
@@ -139,8 +136,7 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
                 add(Kind::DisputeWon, id.to_string(), dispute.amount, None, true);
             }
             let amount = charge.overlap().wrapping_sub(dispute.amount);
-            let fee = Some(dispute.fee);
-            add(Kind::Dispute, id.to_string(), amount, fee, true);
+            add(Kind::Dispute, id.to_string(), amount, Some(dispute.fee), true);
         }
         for refund in charge.refunds() {
             let id = format!("{id}/{}", refund.number);
@@ -150,8 +146,7 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
         // `outside` records the money that moved other than through Onsale's own refund requests.
         let outside = charge.outside_refunds();
         if outside.reinstated > 0 {
-            let amount = outside.reinstated;
-            add(Kind::DisputeWon, id.to_string(), amount, None, true);
+            add(Kind::DisputeWon, id.to_string(), outside.reinstated, None, true);
         }
         for refund in outside.withdrawn.iter().filter(|it| it.is_done) {
             let id = format!("{id}/{}", refund.number);
@@ -159,17 +154,12 @@ fn provider_movements(payment: &Payment, provider: &str, mut times: Vec<(i64, u6
         }
         // Staff pay manual refunds from the bank account, so they count as 0 on any other provider's statement.
         let manual_factor = i64::from(provider == Payment::BANK_TRANSFER);
-        let manual = outside.manual.iter();
-        let manual = manual.map(|(at_ms, it)| (*at_ms, it, it.amount * manual_factor));
+        let manual = outside.manual.iter().map(|(at_ms, it)| (*at_ms, it, it.amount * manual_factor));
         let reported = outside.refunds.iter().filter(|(_, it)| !it.has_failed);
         let reported = reported.map(|(at_ms, it)| (*at_ms, it, it.amount));
         for (at_ms, refund, amount) in reported.chain(manual) {
             movements.push(Movement {
-                kind: if refund.kind == onsale_core::orders::OutsideKind::Reversal {
-                    Kind::Dispute
-                } else {
-                    Kind::Refund
-                },
+                kind: if refund.kind == OutsideKind::Reversal { Kind::Dispute } else { Kind::Refund },
                 theirs: refund.reference.clone(),
                 amount: -amount,
                 currency: charge.money.currency().to_owned(),

@@ -27,24 +27,84 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::bind_event_accounts);
 }
 
-async fn show(admin: &MoneyAdmin, event_id: u64, caller: &Caller) -> Answer<EventAccounts> {
-    // `|_| false` leaves an archived event unread.
-    let usage = read(&admin.node, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
-    // An account is deleted, or its fee changed, only after this has run for its events.
-    if usage.is_empty() {
-        admin.record_earlier_holders(event_id).await?;
-    } else {
-        admin.record_holders(event_id).await?;
+impl MoneyAdmin {
+    async fn event_accounts(&self, event_id: u64, caller: &Caller) -> Answer<EventAccounts> {
+        // `|_| false` leaves an archived event unread.
+        let usage = read(&self.node, event_id, |_| false, |sale, _| usage_by_account(sale)).await?;
+        // An account is deleted, or its fee changed, only after this has run for its events.
+        if usage.is_empty() {
+            self.record_earlier_holders(event_id).await?;
+        } else {
+            self.record_holders(event_id).await?;
+        }
+        let organiser = self.node.event_entry(event_id)?.organiser;
+        let accounts = self.node.providers().of_event(SaleId(event_id));
+        Ok(EventAccounts {
+            accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
+            is_bound: self.node.map().payment_bindings.contains_key(&event_id),
+            available: available(&self.node, event_id, &organiser, caller),
+            organiser,
+            usage,
+        })
     }
-    let organiser = admin.node.event_entry(event_id)?.organiser;
-    let accounts = admin.node.providers().of_event(SaleId(event_id));
-    Ok(EventAccounts {
-        accounts: accounts.iter().map(|it| it.name.as_str().into()).collect(),
-        is_bound: admin.node.map().payment_bindings.contains_key(&event_id),
-        available: available(&admin.node, event_id, &organiser, caller),
-        organiser,
-        usage,
-    })
+
+    /// Returns an account's usage in each event that has used it, and the events that could not be asked.
+    pub(super) async fn usage_by_event(
+        &self,
+        call: &Call,
+        account: &PutPaymentAccount,
+    ) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
+        let map = self.node.map();
+        let events: Vec<_> = map
+            .sales
+            .values()
+            .filter(|it| it.state != onsale_map::SaleState::Reserved)
+            .filter(|it| it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id))
+            .cloned()
+            .collect();
+        let (results, unavailable) = self
+            .query_each_event(call, &events, "payment-accounts", |event_id| {
+                self.event_accounts(event_id, &call.caller).boxed()
+            })
+            .await?;
+        let usages = results.into_iter().filter_map(|mut it| it.usage.remove(&account.name));
+        Ok((usages.collect(), unavailable.iter().map(|it| it.event_id).collect()))
+    }
+
+    /// Adds up what still depends on an account, in all events that could have used it.
+    pub(super) async fn account_usage(
+        &self,
+        call: &Call,
+        account: &PutPaymentAccount,
+    ) -> Result<AccountRemoval, Problem> {
+        let (usages, unavailable_events) = self.usage_by_event(call, account).await?;
+        let map = self.node.map();
+        // The map holds the unmatched payments for events that no longer exist.
+        let unmatched = map.unmatched_payments.keys().filter(|id| id.provider == account.name).count() as u64;
+        Ok(AccountRemoval {
+            is_deleted: false,
+            is_last_account: false,
+            unfinished_payments: unmatched + usages.iter().map(|it| it.unfinished_payments).sum::<u64>(),
+            paid_orders: usages.iter().map(|it| it.paid_orders).sum(),
+            unavailable_events,
+        })
+    }
+
+    async fn get_event_accounts(
+        &self,
+        call: &Call,
+        GetEventAccounts { event_id }: GetEventAccounts,
+    ) -> Answer<EventAccounts> {
+        self.event_accounts(event_id, &call.caller).await
+    }
+
+    async fn bind_event_accounts(
+        &self,
+        call: &Call,
+        BindEventAccounts { event_id, body }: BindEventAccounts,
+    ) -> Answer<()> {
+        bind(&self.node, event_id, body, &call.caller).await
+    }
 }
 
 pub fn bind<'a>(
@@ -87,47 +147,6 @@ fn available(node: &LocalNode, event_id: u64, organiser: &str, caller: &Caller) 
     .collect()
 }
 
-/// Returns an account's usage in each event that has used it, and the events that could not be asked.
-pub(super) async fn usage_by_event(
-    admin: &MoneyAdmin,
-    call: &Call,
-    account: &PutPaymentAccount,
-) -> Result<(Vec<AccountUsage>, Vec<u64>), Problem> {
-    let map = admin.node.map();
-    let events: Vec<_> = map
-        .sales
-        .values()
-        .filter(|it| it.state != onsale_map::SaleState::Reserved)
-        .filter(|it| it.organiser == account.organiser || account.former_sale_ids.contains(&it.sale_id))
-        .cloned()
-        .collect();
-    let (results, unavailable) = admin
-        .query_each_event(call, &events, "payment-accounts", |event_id| show(admin, event_id, &call.caller).boxed())
-        .await?;
-    let usages = results.into_iter().filter_map(|mut it| it.usage.remove(&account.name));
-    Ok((usages.collect(), unavailable.iter().map(|it| it.event_id).collect()))
-}
-
-/// Adds up what still depends on an account, in all events that could have used it.
-pub(super) async fn usage(
-    admin: &MoneyAdmin,
-    call: &Call,
-    account: &PutPaymentAccount,
-) -> Result<AccountRemoval, Problem> {
-    let (usages, unavailable_events) = usage_by_event(admin, call, account).await?;
-    let map = admin.node.map();
-    // The map holds the unmatched payments for events that no longer exist.
-    let unmatched_payments = map.unmatched_payments.keys();
-    let unmatched = unmatched_payments.filter(|id| id.provider == account.name).count() as u64;
-    Ok(AccountRemoval {
-        is_deleted: false,
-        is_last_account: false,
-        unfinished_payments: unmatched + usages.iter().map(|it| it.unfinished_payments).sum::<u64>(),
-        paid_orders: usages.iter().map(|it| it.paid_orders).sum(),
-        unavailable_events,
-    })
-}
-
 fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
     let mut usage: BTreeMap<String, AccountUsage> = BTreeMap::new();
     for payment in (0..sale.payment_slot_count()).filter_map(|index| sale.payment_at(index)) {
@@ -149,22 +168,4 @@ fn usage_by_account(sale: &Sale) -> BTreeMap<String, AccountUsage> {
         }
     }
     usage
-}
-
-impl MoneyAdmin {
-    async fn get_event_accounts(
-        &self,
-        call: &Call,
-        GetEventAccounts { event_id }: GetEventAccounts,
-    ) -> Answer<EventAccounts> {
-        show(self, event_id, &call.caller).await
-    }
-
-    async fn bind_event_accounts(
-        &self,
-        call: &Call,
-        BindEventAccounts { event_id, body }: BindEventAccounts,
-    ) -> Answer<()> {
-        bind(&self.node, event_id, body, &call.caller).await
-    }
 }

@@ -32,12 +32,9 @@ pub(super) fn to_stored(
     let kind = form.kind.map(|kind| kind.trim().to_ascii_lowercase());
     let mut account = match map.payment_accounts.get(&name) {
         // All organisers share one namespace, and this name belongs to another organiser's account.
-        Some(old) if organiser.as_ref().is_some_and(|it| *it != old.organiser) => {
-            return Err(name_in_use());
-        }
+        Some(old) if organiser.as_ref().is_some_and(|it| *it != old.organiser) => return Err(name_in_use()),
         Some(old) if kind.as_ref().is_some_and(|it| *it != old.kind) => {
-            let reason = "kind: cannot be changed. Add another account";
-            return Err(Problem::bad_request(reason));
+            return Err(Problem::bad_request("kind: cannot be changed. Add another account"));
         }
         Some(old) => (**old).clone(),
         None => new_account(node, name, organiser.unwrap_or_default(), kind.unwrap_or_default())?,
@@ -48,7 +45,7 @@ pub(super) fn to_stored(
     account.is_active = form.is_active.unwrap_or(account.is_active);
     account.requests_per_s = form.requests_per_s.or(account.requests_per_s);
     if let Some(label) = form.label {
-        requests::validate_text("label", label.trim(), false)?;
+        requests::validate_text("label", label.trim())?;
         account.label = label.trim().to_owned();
     }
     if let Some(url) = form.public_url.filter(|url| !url.trim().is_empty()) {
@@ -70,9 +67,7 @@ pub(super) fn to_stored(
     for (name, field) in stored::fields(&account.kind) {
         let reason = match field {
             Field::Address | Field::Text if !settings.contains_key(*name) => "is required".into(),
-            Field::Secret if !secrets.contains_key(*name) => {
-                onsale_units::message!("accounts.again")
-            }
+            Field::Secret if !secrets.contains_key(*name) => onsale_units::message!("accounts.again"),
             _ => continue,
         };
         return Err(Problem::bad_request(reason.prefixed(name)));
@@ -81,8 +76,7 @@ pub(super) fn to_stored(
     if let (Some(platform), Some(id)) = (settings.get("platform"), settings.get("account_id")) {
         account.platform = platform.to_ascii_lowercase();
         if let Some(other) = stored::connected(&map, &account.platform, id).filter(|it| it.name != account.name) {
-            let reason = format!("account_id: is already connected as {}", other.name);
-            return Err(Problem::bad_request(reason));
+            return Err(Problem::bad_request(format!("account_id: is already connected as {}", other.name)));
         }
     }
     let encrypted = stored::encrypt(&account, &secrets, master);
@@ -93,16 +87,14 @@ pub(super) fn to_stored(
 fn new_account(node: &LocalNode, name: String, organiser: String, kind: String) -> Result<PutPaymentAccount, Problem> {
     let is_valid = |byte: u8| byte.is_ascii_alphanumeric() || byte == b'-';
     if !(1..=NAME_MAX).contains(&name.len()) || !name.bytes().all(is_valid) {
-        let reason = format!("name: must be 1 to {NAME_MAX} letters, digits or hyphens");
-        return Err(Problem::bad_request(reason));
+        return Err(Problem::bad_request(format!("name: must be 1 to {NAME_MAX} letters, digits or hyphens")));
     }
     if [Payment::TEST_PROVIDER, "sandbox"].contains(&name.as_str()) || node.providers().find(&name).is_some() {
         return Err(name_in_use());
     }
     if stored::fields(&kind).is_empty() {
         let kinds = stored::KINDS.map(|(kind, _)| kind).join(", ");
-        let reason = format!("kind: must be one of {kinds}");
-        return Err(Problem::bad_request(reason));
+        return Err(Problem::bad_request(format!("kind: must be one of {kinds}")));
     }
     let organiser = if kind == stored::PLATFORM { String::new() } else { organiser };
     // Mobile web payments need their own contract. An older account without the setting has them on.
@@ -119,8 +111,7 @@ fn new_account(node: &LocalNode, name: String, organiser: String, kind: String) 
 }
 
 fn name_in_use() -> Problem {
-    let reason = "name: is already in use. Choose another";
-    Problem::new(Reason::AlreadyExists, reason)
+    Problem::new(Reason::AlreadyExists, "name: is already in use. Choose another")
 }
 
 /// Returns all plain settings, and the secrets that were entered.
@@ -155,14 +146,12 @@ fn merge(
                 return invalid("must be at most 8 KiB");
             }
             Field::Secret | Field::OptionalSecret => secrets.insert(name, text),
-            Field::Flag if text.parse::<bool>().is_err() => {
-                return invalid("must be true or false");
-            }
+            Field::Flag if text.parse::<bool>().is_err() => return invalid("must be true or false"),
             Field::Address if text.contains(['@', '?', '#', ' ']) => {
                 return invalid("must be a URL without credentials, query or fragment");
             }
             _ => {
-                requests::validate_text(&name, &text, true)?;
+                requests::require_text(&name, &text)?;
                 settings.insert(name, text)
             }
         };

@@ -33,13 +33,119 @@ pub fn check_override(caller: &Caller, is_overridden: bool, reason: &str) -> Res
         let detail = "overriding the event policy requires the permission money:refund. Ask a manager";
         return Err(Problem::new(Reason::Forbidden, detail).with("right", Right::Refund));
     }
-    requests::validate_text("reason", reason, is_overridden)
+    if is_overridden { requests::require_text("reason", reason) } else { requests::validate_text("reason", reason) }
 }
 
-pub async fn tender(admin: &MoneyAdmin, caller: &Caller, event_id: u64, method: Option<PaymentMethod>) -> Tender {
-    Tender {
-        defers_refund: method.is_none(),
-        ..crate::till::current_tender(admin, caller, event_id, method.unwrap_or_default().into()).await
+impl MoneyAdmin {
+    pub async fn refund_tender(&self, caller: &Caller, event_id: u64, method: Option<PaymentMethod>) -> Tender {
+        Tender {
+            defers_refund: method.is_none(),
+            ..self.current_tender(caller, event_id, method.unwrap_or_default().into()).await
+        }
+    }
+
+    async fn refund_at_counter(
+        &self,
+        call: &Call,
+        RefundAtCounter { event_id, order_id: order, body }: RefundAtCounter,
+    ) -> Answer<Applied> {
+        self.counter_refund(&call.caller, event_id, order, call.key, body).await
+    }
+
+    async fn quote_counter_refund(
+        &self,
+        _: &Call,
+        QuoteCounterRefund { event_id, order_id: order, body: request }: QuoteCounterRefund,
+    ) -> Answer<CounterQuote> {
+        let places = requests::ticket_indexes("places", &request.places)?;
+        let terms = request.terms;
+        let others = other_parts(&request, &self.node, event_id, order, &places).await?;
+        let quote = self.node.query(event_id, move |sale, now_ms| {
+            let mut quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
+            for other in others {
+                quote.refund += other.quote.refund;
+                quote.at_counter += other.quote.at_counter;
+                quote.kept += other.quote.kept;
+            }
+            Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
+        });
+        quote.await?.map_err(|reason| reword(Problem::rejected(reason), not_allowed(terms)))
+    }
+
+    async fn counter_refund(
+        &self,
+        caller: &Caller,
+        event_id: u64,
+        order: OrderId,
+        key: IdempotencyKey,
+        request: CounterRefund,
+    ) -> Answer<Applied> {
+        let node = &*self.node;
+        check_override(caller, request.terms == RefundTerms::Full, &request.reason)?;
+        let places = requests::ticket_indexes("places", &request.places)?;
+        let note = notes::encrypt(node, event_id, &request.reason).await?;
+        node.add_house_box_office(caller).await?;
+        let others = other_parts(&request, node, event_id, order, &places).await?;
+        let mut difference = request.difference;
+        if request.whole_season || request.terms == RefundTerms::Void {
+            // A retry must send the same command, however many events are left. So the total is checked here, unless
+            // this event has been refunded already.
+            let (places, terms) = (places.clone(), request.terms.into());
+            let own = node.query(event_id, move |sale, now_ms| {
+                sale.season(order).map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
+            });
+            if let Some(own) = own.await?
+                && let (expected, Ok(mut total)) = (difference.take(), own)
+            {
+                total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
+                total.check(expected).map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
+            }
+        }
+        let refund = Box::new(onsale_domain::box_office::CounterRefund {
+            order,
+            places,
+            terms: request.terms.into(),
+            difference,
+            note,
+            tender: self.refund_tender(caller, event_id, request.method).await,
+        });
+        let command = Service::RefundAtCounter { ask: refund.clone() }.into();
+        let result = node.command_as(seller(caller), event_id, key, command).await;
+        let result = result.map_err(|refusal| reword(refusal, not_allowed(request.terms)))?;
+        for PartRefund { event_id, places, .. } in others {
+            // The reason stays with the event that the request names.
+            let note = None;
+            let ask = Box::new(onsale_domain::box_office::CounterRefund { places, note, ..(*refund).clone() });
+            let sent = node.command_as(seller(caller), event_id, key, Service::RefundAtCounter { ask }.into());
+            sent.await.map_err(retry_with_same_key(key))?;
+        }
+        Ok(node.with_places(result).await)
+    }
+
+    /// Voids a recent counter sale, or cancels any other order on behalf of its partner.
+    pub fn void_or_cancel<'a>(
+        &'a self,
+        caller: &'a Caller,
+        event_id: u64,
+        key: IdempotencyKey,
+        order: OrderId,
+    ) -> BoxFuture<'a, Answer<Applied>> {
+        Box::pin(async move {
+            let node = &*self.node;
+            let void_method = node.query(event_id, move |sale, now_ms| {
+                // An order that is already voided counts too, because a retry has to send the same command again.
+                let is_void = sale.till_entries(order).any(|entry| entry.purpose == Purpose::Void)
+                    || sale
+                        .quote_counter_refund(order, &[], onsale_domain::box_office::RefundTerms::Void, now_ms)
+                        .is_ok();
+                is_void.then(|| sale.counter_method(order).map(PaymentMethod::from))
+            });
+            let Some(method) = void_method.await? else {
+                return node.cancel_order(event_id, key, order).await;
+            };
+            let void = CounterRefund { terms: RefundTerms::Void, method, ..CounterRefund::default() };
+            self.counter_refund(caller, event_id, order, key, void).await
+        })
     }
 }
 
@@ -50,10 +156,7 @@ pub fn reword(refusal: impl Into<Refusal>, not_allowed: Message) -> Refusal {
         redirect => return redirect,
     };
     let explanation = match problem.reason.as_str() {
-        "AMOUNT_NOT_ALLOWED" => {
-            let reason = message!("refund.changed");
-            return Problem::new(Reason::Conflict, reason).into();
-        }
+        "AMOUNT_NOT_ALLOWED" => return Problem::new(Reason::Conflict, message!("refund.changed")).into(),
         "NOT_RETURNABLE" => not_allowed,
         "PART_OF_SEASON" => message!("refund.season"),
         "PAYMENT_OPEN" => message!("refund.unfinished"),
@@ -75,115 +178,13 @@ fn not_allowed(terms: RefundTerms) -> Message {
 async fn other_parts(
     request: &CounterRefund,
     node: &LocalNode,
-    order: (u64, OrderId),
+    event_id: u64,
+    order: OrderId,
     places: &[u16],
 ) -> Answer<Vec<PartRefund>> {
     if !request.whole_season && request.terms != RefundTerms::Void {
         return Ok(Vec::new());
     }
-    let parts = Box::pin(node.quote_other_parts(order, places, request.terms.into())).await;
+    let parts = node.quote_other_parts(event_id, order, places, request.terms.into()).await;
     parts.map_err(|refusal| reword(refusal, not_allowed(request.terms)))
-}
-
-impl MoneyAdmin {
-    async fn refund_at_counter(
-        &self,
-        call: &Call,
-        RefundAtCounter { event_id, order_id: order, body }: RefundAtCounter,
-    ) -> Answer<Applied> {
-        refund(self, &call.caller, (event_id, order), call.key, body).await
-    }
-
-    async fn quote_counter_refund(
-        &self,
-        _: &Call,
-        QuoteCounterRefund { event_id, order_id: order, body: request }: QuoteCounterRefund,
-    ) -> Answer<CounterQuote> {
-        let places = requests::ticket_indexes("places", &request.places)?;
-        let terms = request.terms;
-        let others = other_parts(&request, &self.node, (event_id, order), &places).await?;
-        let quote = self.node.query(event_id, move |sale, now_ms| {
-            let mut quote = sale.quote_counter_refund(order, &places, terms.into(), now_ms)?;
-            for other in others {
-                quote.refund += other.quote.refund;
-                quote.at_counter += other.quote.at_counter;
-                quote.kept += other.quote.kept;
-            }
-            Ok::<_, Rejection>(CounterQuote::new(sale, order, quote))
-        });
-        quote.await?.map_err(|reason| reword(Problem::rejected(reason), not_allowed(terms)))
-    }
-}
-
-async fn refund(
-    admin: &MoneyAdmin,
-    caller: &Caller,
-    (event_id, order): (u64, OrderId),
-    key: IdempotencyKey,
-    request: CounterRefund,
-) -> Answer<Applied> {
-    let node = &*admin.node;
-    check_override(caller, request.terms == RefundTerms::Full, &request.reason)?;
-    let places = requests::ticket_indexes("places", &request.places)?;
-    let note = notes::encrypt(node, event_id, &request.reason).await?;
-    node.add_house_box_office(caller).await?;
-    let others = other_parts(&request, node, (event_id, order), &places).await?;
-    let mut difference = request.difference;
-    if request.whole_season || request.terms == RefundTerms::Void {
-        // A retry must send the same command, however many events are left. So the total is checked here, unless this
-        // event has been refunded already.
-        let (places, terms) = (places.clone(), request.terms.into());
-        let own = node.query(event_id, move |sale, now_ms| {
-            sale.season(order).map(|_| sale.quote_counter_refund(order, &places, terms, now_ms))
-        });
-        if let Some(own) = own.await?
-            && let (expected, Ok(mut total)) = (difference.take(), own)
-        {
-            total.refund += others.iter().map(|it| it.quote.refund).sum::<i64>();
-            total.check(expected).map_err(|reason| reword(Problem::rejected(reason), Message::default()))?;
-        }
-    }
-    let refund = Box::new(onsale_domain::box_office::CounterRefund {
-        order,
-        places,
-        terms: request.terms.into(),
-        difference,
-        note,
-        tender: tender(admin, caller, event_id, request.method).await,
-    });
-    let command = Service::RefundAtCounter { ask: refund.clone() }.into();
-    let result = node.command_as(seller(caller), event_id, key, command).await;
-    let result = result.map_err(|refusal| reword(refusal, not_allowed(request.terms)))?;
-    for PartRefund { event_id, places, .. } in others {
-        // The reason stays with the event that the request names.
-        let note = None;
-        let ask = Box::new(onsale_domain::box_office::CounterRefund { places, note, ..(*refund).clone() });
-        let sent = node.command_as(seller(caller), event_id, key, Service::RefundAtCounter { ask }.into());
-        sent.await.map_err(retry_with_same_key(key))?;
-    }
-    Ok(node.with_places(result).await)
-}
-
-/// Voids a recent counter sale, or cancels any other order on behalf of its partner.
-pub fn cancel<'a>(
-    admin: &'a MoneyAdmin,
-    caller: &'a Caller,
-    event_id: u64,
-    key: IdempotencyKey,
-    order: OrderId,
-) -> BoxFuture<'a, Answer<Applied>> {
-    Box::pin(async move {
-        let node = &*admin.node;
-        let void_method = node.query(event_id, move |sale, now_ms| {
-            // An order that is already voided counts too, because a retry has to send the same command again.
-            let is_void = sale.till_entries(order).any(|entry| entry.purpose == Purpose::Void)
-                || sale.quote_counter_refund(order, &[], onsale_domain::box_office::RefundTerms::Void, now_ms).is_ok();
-            is_void.then(|| sale.counter_method(order).map(PaymentMethod::from))
-        });
-        let Some(method) = void_method.await? else {
-            return node.cancel_order(event_id, key, order).await;
-        };
-        let void = CounterRefund { terms: RefundTerms::Void, method, ..CounterRefund::default() };
-        refund(admin, caller, (event_id, order), key, void).await
-    })
 }

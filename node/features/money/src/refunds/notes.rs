@@ -38,16 +38,14 @@ impl MoneyAdmin {
         call: &Call,
         SetReversalNote { event_id, order_id: order, index, body: Note { note } }: SetReversalNote,
     ) -> Answer<Applied> {
-        let key = call.key;
         let node = &*self.node;
-        requests::validate_text("note", &note, false)?;
+        requests::validate_text("note", &note)?;
         let note = encrypt(node, event_id, &note).await?;
-        let index = Some(index);
-        let command = Service::NoteReversal { order, index, note };
-        let applied = node.run_service(event_id, key, command).await?;
+        let applied =
+            node.run_service(event_id, call.key, Service::NoteReversal { order, index: Some(index), note }).await?;
         // An erasure of no entries only triggers the purge.
         let purge = Service::EraseEnvelopes { numbers: Vec::new() };
-        node.run_service(event_id, IdempotencyKey(0), purge).await.map_err(retry_with_same_key(key))?;
+        node.run_service(event_id, IdempotencyKey(0), purge).await.map_err(retry_with_same_key(call.key))?;
         Ok(applied)
     }
 }
@@ -55,7 +53,8 @@ impl MoneyAdmin {
 /// Makes a refund whose command has no note, and then stores its reason. The refund stands even if that fails.
 pub async fn refund_with_note(
     node: &LocalNode,
-    (event_id, order): (u64, OrderId),
+    event_id: u64,
+    order: OrderId,
     key: IdempotencyKey,
     reason: &str,
     refund: impl Future<Output = Answer<Applied>>,
@@ -68,14 +67,12 @@ pub async fn refund_with_note(
         Some(note) => {
             let command = Service::NoteReversal { order, index: None, note };
             // The note needs an idempotency key of its own, which is derived from the refund's.
-            let stored = node.run_service(event_id, step(key, 1), command).await;
-            stored.is_ok()
+            node.run_service(event_id, step(key, 1), command).await.is_ok()
         }
         None => false,
     };
     if !is_stored {
-        let warning = "the refund was made, but its reason was not stored";
-        applied.warnings.push(warning.into());
+        applied.warnings.push("the refund was made, but its reason was not stored".into());
     }
     Ok(applied)
 }

@@ -8,7 +8,7 @@ use onsale_api::operations::money::after_sale::{
 };
 use onsale_api::problem::Problem;
 use onsale_api::requests::{self, Goodwill, Receipt, TakeBack, VoidTickets};
-use onsale_api::responses::{self, Applied};
+use onsale_api::responses::{Applied, Worth};
 use onsale_api::text::id_text;
 use onsale_core::ids::OrderId;
 use onsale_domain::command::Service;
@@ -30,11 +30,11 @@ impl MoneyAdmin {
         &self,
         _: &Call,
         QuoteRefund { event_id, order_id: order, query }: QuoteRefund,
-    ) -> Answer<responses::Worth> {
+    ) -> Answer<Worth> {
         let places = requests::ticket_indexes("place", query.place.as_slice())?;
         let quote = self.node.query(event_id, move |sale, _| sale.quote_take_back(order, &places));
         let quote = quote.await?.map_err(Problem::rejected)?;
-        Ok(responses::Worth { refund: quote.refund, related_refund: quote.related_refund })
+        Ok(Worth { refund: quote.refund, related_refund: quote.related_refund })
     }
 
     async fn refund_order(
@@ -45,7 +45,7 @@ impl MoneyAdmin {
         let path = order_path(event_id, order, "refund");
         let places = check_cancellation(call, &path, &places, &reason, "ticket refund requested")?;
         let refund = self.node.run_service(event_id, call.key, Service::TakeBack { order, places });
-        notes::refund_with_note(&self.node, (event_id, order), call.key, &reason, refund).await
+        notes::refund_with_note(&self.node, event_id, order, call.key, &reason, refund).await
     }
 
     async fn grant_goodwill(
@@ -53,12 +53,12 @@ impl MoneyAdmin {
         call: &Call,
         GrantGoodwill { event_id, order_id: order, body: Goodwill { amount, reason, repeat } }: GrantGoodwill,
     ) -> Answer<Applied> {
-        requests::validate_text("reason", &reason, true)?;
-        requests::validate_text("amount", &amount, true)?;
+        requests::require_text("reason", &reason)?;
+        requests::require_text("amount", &amount)?;
         let (operator, path) = (&call.caller.key_id, order_path(event_id, order, "goodwill"));
         tracing::info!(target: STAFF_ACTIONS_TARGET, operator, path, amount, repeat, "goodwill refund requested");
         let refund = self.refund_goodwill(event_id, call.key, order, &amount, repeat);
-        notes::refund_with_note(&self.node, (event_id, order), call.key, &reason, refund).await
+        notes::refund_with_note(&self.node, event_id, order, call.key, &reason, refund).await
     }
 
     async fn void_order(
@@ -68,8 +68,8 @@ impl MoneyAdmin {
     ) -> Answer<Applied> {
         let path = order_path(event_id, order, "void");
         let places = check_cancellation(call, &path, &places, &reason, "cancellation without refund requested")?;
-        let void = Box::pin(self.void_tickets((event_id, order), call.key, places, single_date));
-        notes::refund_with_note(&self.node, (event_id, order), call.key, &reason, void).await
+        let void = Box::pin(self.void_tickets(event_id, order, call.key, places, single_date));
+        notes::refund_with_note(&self.node, event_id, order, call.key, &reason, void).await
     }
 
     async fn record_receipt(
@@ -77,8 +77,8 @@ impl MoneyAdmin {
         call: &Call,
         RecordReceipt { event_id, order_id: order, body: Receipt { destination, text } }: RecordReceipt,
     ) -> Answer<Applied> {
-        requests::validate_text("destination", &destination, true)?;
-        requests::validate_text("text", &text, true)?;
+        requests::require_text("destination", &destination)?;
+        requests::require_text("text", &text)?;
         self.node.run_service(event_id, call.key, Service::RecordReceipt { order, destination, text }).await
     }
 
@@ -100,7 +100,7 @@ fn check_cancellation(
     reason: &str,
     log_message: &str,
 ) -> Result<Vec<u16>, Problem> {
-    requests::validate_text("reason", reason, true)?;
+    requests::require_text("reason", reason)?;
     let indexes = requests::ticket_indexes("places", places)?;
     tracing::info!(target: STAFF_ACTIONS_TARGET, operator = call.caller.key_id, path, ?places, "{log_message}");
     Ok(indexes)

@@ -25,8 +25,8 @@ use onsale_domain::command::Service;
 use onsale_domain::money::Creditor;
 use onsale_domain::orders::till::counter_of;
 use onsale_domain::orders::vault::{DisclosureKind, Envelope};
+use onsale_units::message;
 
-use crate::till::current_tender;
 use crate::till::events::{read, till_event};
 use crate::{MoneyAdmin, currency};
 
@@ -67,6 +67,32 @@ impl MoneyAdmin {
             self.query_each_event(call, &events, "refunds-owed", move |id| of_event(node, user, id).boxed()).await?;
         events.retain(|event| event.count > 0);
         Ok(RefundsOwed { events, unavailable })
+    }
+
+    /// Records that the caller has paid an order's refund to the buyer.
+    async fn pay_refund_owed(
+        &self,
+        call: &Call,
+        PayRefundOwed { event_id, order_id: order, body }: PayRefundOwed,
+    ) -> Answer<Applied> {
+        let (node, user, amount) = (&*self.node, &call.caller, body.amount);
+        if !body.instead_of_partner && payable(node, user, event_id, order).await?.is_asked_of_partner {
+            return Err(Problem::new(Reason::Forbidden, message!("till.partner")).into());
+        }
+        let tender = self.current_tender(user, event_id, body.method.into()).await;
+        node.add_house_box_office(user).await?;
+        let command = Service::PayOut { order, amount, tender };
+        let choices = Vec::from_iter(body.instead_of_partner.then_some("a refund is paid instead of its partner"));
+        let organiser = node.event_entry(event_id)?.organiser;
+        let mut result =
+            node.choose_unsafely(&organiser, &choices, node.run_service(event_id, call.key, command)).await;
+        // The amount must equal the debt, so a mismatch usually means that a colleague has just paid it.
+        if let Err(Refusal::Problem(problem)) = &mut result
+            && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
+        {
+            problem.detail = message!("till.paid");
+        }
+        result
     }
 }
 
@@ -157,32 +183,4 @@ async fn payable(node: &LocalNode, caller: &Caller, event_id: u64, order: OrderI
         })
         .await?;
     Ok(found.ok_or_else(|| Problem::rejected(Rejection::UnknownOrder))?)
-}
-
-impl MoneyAdmin {
-    /// Records that the caller has paid an order's refund to the buyer.
-    async fn pay_refund_owed(
-        &self,
-        call: &Call,
-        PayRefundOwed { event_id, order_id: order, body }: PayRefundOwed,
-    ) -> Answer<Applied> {
-        let (node, user, amount) = (&*self.node, &call.caller, body.amount);
-        if !body.instead_of_partner && payable(node, user, event_id, order).await?.is_asked_of_partner {
-            return Err(Problem::new(Reason::Forbidden, onsale_units::message!("till.partner")).into());
-        }
-        let tender = current_tender(self, user, event_id, body.method.into()).await;
-        node.add_house_box_office(user).await?;
-        let command = Service::PayOut { order, amount, tender };
-        let choices = Vec::from_iter(body.instead_of_partner.then_some("a refund is paid instead of its partner"));
-        let organiser = node.event_entry(event_id)?.organiser;
-        let mut result =
-            node.choose_unsafely(&organiser, &choices, node.run_service(event_id, call.key, command)).await;
-        // The amount must equal the debt, so a mismatch usually means that a colleague has just paid it.
-        if let Err(Refusal::Problem(problem)) = &mut result
-            && problem.reason == Problem::rejected(Rejection::AmountNotAllowed { most: 0 }).reason
-        {
-            problem.detail = onsale_units::message!("till.paid");
-        }
-        result
-    }
 }

@@ -34,8 +34,7 @@ impl MoneyAdmin {
     ) -> Answer<responses::Applied> {
         let payment = payment(&self.node, event_id, order).await?;
         let (charge, _) = select_charge(&payment, request.charge.as_deref())?;
-        let retry = Service::RetryRefund { order, charge };
-        let answer = self.node.run_service(event_id, call.key, retry).await;
+        let answer = self.node.run_service(event_id, call.key, Service::RetryRefund { order, charge }).await;
         explain(answer, |_| "no refund of this charge has stopped. It is paid, or is still being tried".into())
     }
 
@@ -46,7 +45,7 @@ impl MoneyAdmin {
         RecordManualRefund { event_id, order_id: order, body: request }: RecordManualRefund,
     ) -> Answer<responses::Applied> {
         let reference = request.reference.trim();
-        requests::validate_text("reference", reference, false)?;
+        requests::validate_text("reference", reference)?;
         if request.amount.is_some_and(|amount| amount <= 0) {
             return Err(Problem::bad_request(message!("money.positive").prefixed("amount")).into());
         }
@@ -95,6 +94,14 @@ impl MoneyAdmin {
             }
         })
     }
+
+    async fn get_payment(
+        &self,
+        _: &Call,
+        GetPayment { event_id, order_id: order }: GetPayment,
+    ) -> Answer<responses::Payment> {
+        Ok(crate::payment_list::row(&payment(&self.node, event_id, order).await?))
+    }
 }
 
 /// Finds the charge with this reference. Without one, there must be only one charge, or only one with a refund.
@@ -106,8 +113,7 @@ fn select_charge<'a>(payment: &'a Payment, reference: Option<&str>) -> Result<(C
         None => payment.charges.len() == 1 || has_refund(it),
     });
     if reference.is_none() && payment.charges.len() > 1 && candidates.clone().count() != 1 {
-        let charges = payment.charges.iter();
-        let ids = charges.map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
+        let ids = payment.charges.iter().map(|it| String::from_utf8_lossy(it.reference.as_bytes()));
         return Err(Problem::bad_request(format!(
             "charge: the order has several charges. Name one of them: {}",
             Vec::from_iter(ids).join(", ")
@@ -126,22 +132,11 @@ fn explain<T>(mut answer: Answer<T>, describe: impl FnOnce(i64) -> Message) -> A
     {
         // `in_the_way` holds the rejection's details, in which `most` is the highest amount allowed.
         let details = &mut problem.in_the_way;
-        let max = details.remove("most");
-        let max = max.and_then(|text| text.parse().ok()).unwrap_or(0);
+        let max = details.remove("most").and_then(|text| text.parse().ok()).unwrap_or(0);
         problem.detail = describe(max);
         if max == 0 {
             return Err(Problem::new(Reason::Conflict, problem.detail.clone()).into());
         }
     }
     answer
-}
-
-impl MoneyAdmin {
-    async fn get_payment(
-        &self,
-        _: &Call,
-        GetPayment { event_id, order_id: order }: GetPayment,
-    ) -> Answer<responses::Payment> {
-        Ok(crate::payment_list::row(&payment(&self.node, event_id, order).await?))
-    }
 }

@@ -12,7 +12,8 @@ impl MoneyAdmin {
     /// The named event goes last, so that the request can be repeated if another date fails.
     pub(super) async fn void_tickets(
         &self,
-        (event_id, order): (u64, OrderId),
+        event_id: u64,
+        order: OrderId,
         key: IdempotencyKey,
         places: Vec<u16>,
         is_single_date: bool,

@@ -85,6 +85,5 @@ pub(crate) async fn read<T: Default + Send + 'static>(
 ) -> Answer<T> {
     let if_archived = move |summary: &ArchiveSummary| (!is_relevant(summary)).then(T::default);
     let replica = node.fresh_replica(event_id).await?;
-    let result = replica.read_or_cached(read, if_archived).await;
-    result.map_err(|failure| node.read_failed(failure))
+    replica.read_or_cached(read, if_archived).await.map_err(|failure| node.read_failed(failure))
 }

@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
-use onsale_delivery::lock::lock;
 use onsale_domain::box_office::tills::Session;
+use onsale_units::lock;
 
 use super::Till;
 
@@ -40,8 +40,7 @@ impl KnownTills {
     pub(super) fn of_clerk(&self, owner: &str, clerk: &str) -> Vec<Till> {
         let tills = lock(&self.0);
         let owned = tills.values().filter(|it| it.organiser == owner);
-        let joined = owned.filter(|it| it.session.joined_ms(clerk).is_some());
-        joined.cloned().collect()
+        owned.filter(|it| it.session.joined_ms(clerk).is_some()).cloned().collect()
     }
 }
 

@@ -26,7 +26,7 @@ use onsale_engine::organisers::Freshness;
 use onsale_map::MapRejection;
 use onsale_units::message;
 
-use super::{Till, clerk_name, current, find, find_from, is_visible, takings};
+use super::{Till, clerk_name, current, is_visible};
 use crate::MoneyAdmin;
 
 const AMOUNT_MAX: i64 = 1_000_000_000_000;
@@ -47,7 +47,7 @@ impl MoneyAdmin {
         call: &Call,
         GetTillReport { till_id: Id(id) }: GetTillReport,
     ) -> Answer<TillReport> {
-        report(self, call, id).await
+        self.till_report(call, id).await
     }
 
     /// Lists the open sessions that the caller may see, and a page of the closed ones.
@@ -80,7 +80,7 @@ impl MoneyAdmin {
     }
 
     async fn open_cash_session(&self, call: &Call, OpenCashSession { body }: OpenCashSession) -> Answer<TillSession> {
-        requests::validate_text("name", &body.name, false)?;
+        requests::validate_text("name", &body.name)?;
         let currency = body.currency.trim().to_uppercase();
         if onsale_units::currency::exponent(&currency).is_none() {
             return Err(Problem::bad_request("currency: must be an ISO 4217 code, such as EUR").into());
@@ -96,19 +96,19 @@ impl MoneyAdmin {
             test_mode: body.test_mode,
             steps: Vec::new(),
         };
-        let mut step = step(self, call, Action::Open);
+        let mut step = self.till_step(call, Action::Open);
         step.amount = in_range("float", body.float, 0)?;
         let (organiser, query) = (call.caller.tenant().to_owned(), GetSession { id: call.key.0 });
         if self.node.other_owner(&organiser, &query).await.is_some() {
             return Err(rejected(MapRejection::BadValue).into());
         }
         let session = session.into();
-        append(self, call, Till { organiser, session }, step).await
+        self.append_step(call, Till { organiser, session }, step).await
     }
 
     async fn join_till(&self, call: &Call, JoinTill { till_id: Id(id) }: JoinTill) -> Answer<TillSession> {
-        let till = find(self, &call.caller, id).await?;
-        append(self, call, till, step(self, call, Action::Join)).await
+        let till = self.find_till(&call.caller, id).await?;
+        self.append_step(call, till, self.till_step(call, Action::Join)).await
     }
 
     async fn record_cash_movement(
@@ -116,8 +116,8 @@ impl MoneyAdmin {
         call: &Call,
         RecordCashMovement { till_id: Id(id), body }: RecordCashMovement,
     ) -> Answer<TillSession> {
-        let till = find(self, &call.caller, id).await?;
-        requests::validate_text("note", &body.note, true)?;
+        let till = self.find_till(&call.caller, id).await?;
+        requests::require_text("note", &body.note)?;
         let (amount, note) = (in_range("amount", body.amount, -AMOUNT_MAX)?, body.note);
         if amount == 0 {
             return Err(Problem::bad_request(message!("till.zero")).into());
@@ -125,16 +125,16 @@ impl MoneyAdmin {
         // A retry must not fail because of the cash that its first attempt removed.
         let is_new = till.session.closing().is_none() && till.session.steps.iter().all(|step| step.call != call.key.0);
         if amount < 0 && is_new {
-            let report = report(self, call, id).await?;
+            let report = self.till_report(call, id).await?;
             // The takings of an unavailable event may be in the drawer.
             if report.unavailable.is_empty() && report.expected + amount < 0 {
                 let problem = Problem::new(Reason::Conflict, message!("till.short")).permanent();
                 return Err(problem.with("expected", report.expected).into());
             }
         }
-        let mut step = step(self, call, Action::MoveCash);
+        let mut step = self.till_step(call, Action::MoveCash);
         (step.amount, step.note) = (amount, note);
-        append(self, call, till, step).await
+        self.append_step(call, till, step).await
     }
 
     async fn close_cash_session(
@@ -142,10 +142,10 @@ impl MoneyAdmin {
         call: &Call,
         CloseCashSession { till_id: Id(id), body }: CloseCashSession,
     ) -> Answer<TillSession> {
-        let till = find(self, &call.caller, id).await?;
-        requests::validate_text("note", &body.note, false)?;
+        let till = self.find_till(&call.caller, id).await?;
+        requests::validate_text("note", &body.note)?;
         let (amount, note) = (in_range("counted", body.counted, 0)?, body.note);
-        let report = report(self, call, id).await?;
+        let report = self.till_report(call, id).await?;
         let (expected, is_open) = (report.expected, till.session.closing().is_none());
         // These checks are skipped for a closed session, so that retrying a successful close does not fail them.
         if is_open
@@ -161,80 +161,85 @@ impl MoneyAdmin {
         }
         let is_final = Feature::FinalClosings.is_active_at(self.node.map().log_level());
         let counted = Some(report.counted()).filter(|it| is_final && it.len() <= tills::COUNTED_EVENTS_MAX);
-        let step = Step { amount, expected, counted, note, ..step(self, call, Action::Close) };
-        append(self, call, till, step).await
+        let step = Step { amount, expected, counted, note, ..self.till_step(call, Action::Close) };
+        self.append_step(call, till, step).await
     }
-}
 
-async fn report(admin: &MoneyAdmin, call: &Call, id: u128) -> Answer<TillReport> {
-    let query = TakingsQuery { till_id: Some(id_text(id)), ..TakingsQuery::default() };
-    let all = takings::of_all(admin, call, &query).await?;
-    let till = find(admin, &call.caller, id).await?;
-    let mut after_closing = Vec::new();
-    if till.session.closing().is_some_and(|it| it.counted.is_some()) {
-        let query = TakingsQuery { after_closing: true, ..query };
-        after_closing = Box::pin(takings::of_all(admin, call, &query)).await?.events;
+    async fn till_report(&self, call: &Call, id: u128) -> Answer<TillReport> {
+        let query = TakingsQuery { till_id: Some(id_text(id)), ..TakingsQuery::default() };
+        let all = self.all_takings(call, &query).await?;
+        let till = self.find_till(&call.caller, id).await?;
+        let mut after_closing = Vec::new();
+        if till.session.closing().is_some_and(|it| it.counted.is_some()) {
+            let query = TakingsQuery { after_closing: true, ..query };
+            after_closing = Box::pin(self.all_takings(call, &query)).await?.events;
+        }
+        let session = view(&self.node, &till);
+        let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) = all.events.into_iter().partition(|it| {
+            (&it.currency, it.decimals, it.event.test_mode) == (&session.currency, session.decimals, session.test_mode)
+        });
+        let cash = events.iter().flat_map(|event| &event.totals).filter(|total| total.method == PaymentMethod::Cash);
+        let (cash_taken, cash_paid_out) =
+            cash.fold((0_i64, 0_i64), |(taken, paid), total| (taken + total.taken, paid + total.paid_out));
+        let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
+        // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
+        let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
+        // A reset deletes test payments, but a closed session keeps the amount with which it was closed.
+        let may_be_reset = session.test_mode && cash_taken == 0 && cash_paid_out == 0;
+        let expected = match (&session.closing, session.difference) {
+            (Some(closing), Some(difference)) if may_be_reset => closing.amount - difference,
+            _ => expected,
+        };
+        Ok(TillReport {
+            session,
+            cash_taken,
+            cash_paid_out,
+            expected,
+            events,
+            not_counted,
+            after_closing,
+            unavailable: all.unavailable,
+        })
     }
-    let session = view(&admin.node, &till);
-    let (events, not_counted): (Vec<EventTakings>, Vec<EventTakings>) = all.events.into_iter().partition(|it| {
-        (&it.currency, it.decimals, it.event.test_mode) == (&session.currency, session.decimals, session.test_mode)
-    });
-    let cash = events.iter().flat_map(|event| &event.totals).filter(|total| total.method == PaymentMethod::Cash);
-    let (cash_taken, cash_paid_out) =
-        cash.fold((0_i64, 0_i64), |(taken, paid), total| (taken + total.taken, paid + total.paid_out));
-    let moved: i64 = session.movements.iter().map(|it| it.amount).sum();
-    // The float is the cash at opening. With a float of 100, 50 removed, 300 taken and 20 refunded, expect 330.
-    let expected = session.opening.amount + moved + cash_taken - cash_paid_out;
-    // A reset deletes test payments, but a closed session keeps the amount with which it was closed.
-    let may_be_reset = session.test_mode && cash_taken == 0 && cash_paid_out == 0;
-    let expected = match (&session.closing, session.difference) {
-        (Some(closing), Some(difference)) if may_be_reset => closing.amount - difference,
-        _ => expected,
-    };
-    Ok(TillReport {
-        session,
-        cash_taken,
-        cash_paid_out,
-        expected,
-        events,
-        not_counted,
-        after_closing,
-        unavailable: all.unavailable,
-    })
+
+    fn till_step(&self, call: &Call, action: Action) -> Step {
+        Step {
+            action,
+            call: call.key.0,
+            clerk: call.caller.key_id.clone(),
+            at_ms: self.node.now_ms(),
+            ..Step::default()
+        }
+    }
+
+    async fn append_step(&self, call: &Call, till: Till, step: Step) -> Answer<TillSession> {
+        let owner = till.organiser.as_str();
+        let mut appended = Session::clone(&till.session);
+        appended.steps.push(step.clone());
+        let change = Box::new(Session { steps: vec![step], ..Session::clone(&till.session) });
+        let errors = [
+            (tills::INVALID, MapRejection::BadValue),
+            (tills::NAME_IN_USE, MapRejection::TillAlreadyOpen),
+            (tills::CLOSED, MapRejection::TillClosed),
+            (Rejection::TooMuchToKeep { max: 0 }, MapRejection::TillLimitReached),
+        ];
+        // Colleagues who join the session handle money as its partner.
+        self.node.add_house_box_office(&call.caller).await?;
+        let command = Service::AppendToTill { change };
+        self.node.write_record(owner, command, &errors).await?;
+        self.known_tills.update(owner, appended.into());
+        let stored = self.find_till_from(&call.caller, owner, till.session.id).await;
+        // The step has taken effect, so an error must not suggest otherwise.
+        let stored = stored.map_err(|_| Problem::unknown_outcome())?;
+        Ok(view(&self.node, &stored))
+    }
 }
 
 fn in_range(field: &str, amount: i64, min: i64) -> Result<i64, Problem> {
     if !(min..=AMOUNT_MAX).contains(&amount) {
-        let reason = format!("{field}: must be between {min} and {AMOUNT_MAX} minor units");
-        return Err(Problem::bad_request(reason));
+        return Err(Problem::bad_request(format!("{field}: must be between {min} and {AMOUNT_MAX} minor units")));
     }
     Ok(amount)
-}
-
-fn step(admin: &MoneyAdmin, call: &Call, action: Action) -> Step {
-    Step { action, call: call.key.0, clerk: call.caller.key_id.clone(), at_ms: admin.node.now_ms(), ..Step::default() }
-}
-
-async fn append(admin: &MoneyAdmin, call: &Call, till: Till, step: Step) -> Answer<TillSession> {
-    let owner = till.organiser.as_str();
-    let mut appended = Session::clone(&till.session);
-    appended.steps.push(step.clone());
-    let change = Box::new(Session { steps: vec![step], ..Session::clone(&till.session) });
-    let errors = [
-        (tills::INVALID, MapRejection::BadValue),
-        (tills::NAME_IN_USE, MapRejection::TillAlreadyOpen),
-        (tills::CLOSED, MapRejection::TillClosed),
-        (Rejection::TooMuchToKeep { max: 0 }, MapRejection::TillLimitReached),
-    ];
-    // Colleagues who join the session handle money as its partner.
-    admin.node.add_house_box_office(&call.caller).await?;
-    let command = Service::AppendToTill { change };
-    admin.node.write_record(owner, command, &errors).await?;
-    admin.known_tills.update(owner, appended.into());
-    let stored = find_from(admin, &call.caller, owner, till.session.id).await;
-    // The step has taken effect, so an error must not suggest otherwise.
-    let stored = stored.map_err(|_| Problem::unknown_outcome())?;
-    Ok(view(&admin.node, &stored))
 }
 
 fn view(node: &LocalNode, till: &Till) -> TillSession {
@@ -245,8 +250,7 @@ fn view(node: &LocalNode, till: &Till) -> TillSession {
         amount: step.amount,
         note: step.note.clone(),
     };
-    let steps = till.steps.iter();
-    let movements = steps.filter(|step| step.action == Action::MoveCash);
+    let movements = till.steps.iter().filter(|step| step.action == Action::MoveCash);
     TillSession {
         till_id: id_text(till.id),
         name: till.name.clone(),

@@ -22,8 +22,8 @@ use onsale_domain::money::ledger::{Account, Cause};
 use onsale_domain::orders::till::{Purpose, TillEntry, counter_of};
 use onsale_engine::archive::ArchiveSummary;
 
+use super::clerk_name;
 use super::events::read;
-use super::{clerk_name, find, find_from};
 use crate::till::events::till_event;
 use crate::{MoneyAdmin, currency};
 
@@ -36,36 +36,35 @@ pub(crate) fn routes(routes: &mut Routes<'_, MoneyAdmin>) {
     routes.add(MoneyAdmin::get_event_takings);
 }
 
-/// Returns the takings of all of the caller's events, asking each event's leader.
-pub(super) async fn of_all(admin: &MoneyAdmin, call: &Call, query: &TakingsQuery) -> Answer<Takings> {
-    let (node, user) = (&*admin.node, &call.caller);
-    let (mut period_ms, own) = (query.period().at(&Zone::default())?, user.organiser.as_deref());
-    let (mut session, mut organiser) = (None, String::new());
-    if let Some(id) = query.session()? {
-        let till = find(admin, user, id).await?;
-        let opened_ms = till.session.steps.first().map_or(0, |step| step.at_ms);
-        period_ms = opened_ms.saturating_sub(SLACK_MS)..u64::MAX;
-        (session, organiser) = (Some(till.session), till.organiser);
-    }
-    let period_ms = onsale_engine::timeline::in_any_zone(period_ms);
-    let active = onsale_engine::account::active_events(node.router().as_ref(), own, period_ms, None).await;
-    let mut events = {
-        let index = node.event_index();
-        index.newest_first(active.unwrap_or_else(|| index.all(own)))
-    };
-    events.retain(|event| organiser.is_empty() || event.has_belonged_to(&organiser));
-    let session = session.as_deref();
-    let params = serde_urlencoded::to_string(query).expect("the query has only strings");
-    let route = format!("takings?{params}");
-    let (mut events, unavailable) = admin
-        .query_each_event(call, &events, &route, move |id| of_session(node, user, id, query, session).boxed())
-        .await?;
-    events.retain(|event| !event.totals.is_empty());
-    Ok(Takings { events, unavailable })
-}
-
 impl MoneyAdmin {
-    /// Returns the takings of one event.
+    /// Returns the takings of all of the caller's events, asking each event's leader.
+    pub(super) async fn all_takings(&self, call: &Call, query: &TakingsQuery) -> Answer<Takings> {
+        let (node, user) = (&*self.node, &call.caller);
+        let (mut period_ms, own) = (query.period().at(&Zone::default())?, user.organiser.as_deref());
+        let (mut session, mut organiser) = (None, String::new());
+        if let Some(id) = query.session()? {
+            let till = self.find_till(user, id).await?;
+            let opened_ms = till.session.steps.first().map_or(0, |step| step.at_ms);
+            period_ms = opened_ms.saturating_sub(SLACK_MS)..u64::MAX;
+            (session, organiser) = (Some(till.session), till.organiser);
+        }
+        let period_ms = onsale_engine::timeline::in_any_zone(period_ms);
+        let active = onsale_engine::account::active_events(node.router().as_ref(), own, period_ms, None).await;
+        let mut events = {
+            let index = node.event_index();
+            index.newest_first(active.unwrap_or_else(|| index.all(own)))
+        };
+        events.retain(|event| organiser.is_empty() || event.has_belonged_to(&organiser));
+        let session = session.as_deref();
+        let params = serde_urlencoded::to_string(query).expect("the query has only strings");
+        let route = format!("takings?{params}");
+        let (mut events, unavailable) = self
+            .query_each_event(call, &events, &route, move |id| of_session(node, user, id, query, session).boxed())
+            .await?;
+        events.retain(|event| !event.totals.is_empty());
+        Ok(Takings { events, unavailable })
+    }
+
     async fn get_event_takings(
         &self,
         call: &Call,
@@ -74,9 +73,13 @@ impl MoneyAdmin {
         let mut session = None;
         if let Some(id) = query.session()? {
             let organiser = self.node.event_entry(event_id)?.organiser;
-            session = Some(find_from(self, &call.caller, &organiser, id).await?.session);
+            session = Some(self.find_till_from(&call.caller, &organiser, id).await?.session);
         }
         of_session(&self.node, &call.caller, event_id, &query, session.as_deref()).await
+    }
+
+    async fn get_takings(&self, call: &Call, GetTakings { query }: GetTakings) -> Answer<Takings> {
+        self.all_takings(call, &query).await
     }
 }
 
@@ -226,12 +229,6 @@ fn reconcile(sale: &Sale, entries: &[&TillEntry], is_visible: impl Fn(u64) -> bo
         // should show 900. If it shows 850, this is -50.
         outside_tills: ledger - all + refunds_owed,
         ledger,
-    }
-}
-
-impl MoneyAdmin {
-    async fn get_takings(&self, call: &Call, GetTakings { query }: GetTakings) -> Answer<Takings> {
-        of_all(self, call, &query).await
     }
 }
 

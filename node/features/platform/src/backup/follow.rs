@@ -33,9 +33,7 @@ impl PlatformAdmin {
     pub(super) async fn follow_backup(&self, service: &BackupService) {
         let mut followed = self.node.backup.followed.lock().await;
         let settings = self.node.map().backup.clone();
-        let Some(settings) = settings.filter(|it| followed.settings.as_ref() != Some(it)) else {
-            return;
-        };
+        let Some(settings) = settings.filter(|it| followed.settings.as_ref() != Some(it)) else { return };
         let switched = self.switch_backup(service, &settings, &mut followed.running).await;
         if let Err(error) = &switched {
             service.report_broken(error);

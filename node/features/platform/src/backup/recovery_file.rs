@@ -38,9 +38,7 @@ impl PlatformAdmin {
             let key = config.has_key_file().then(|| onsale_auth::secret::read_key(&config.key_file)).transpose();
             let key = key.map_err(|error| conflict(format!("cannot read backup.key_file: {error:#}")))?;
             let saved = SavedRecoveryFile { key_id: master.key_id(), settings_digest: config.recovery_digest() };
-            self.node
-                .change_destination(change, Box::pin(self.node.change_map(Change::SaveRecoveryFile(saved))))
-                .await?;
+            self.node.change_destination(change, self.node.change_map(Change::SaveRecoveryFile(saved))).await?;
             (config.destination(), key)
         } else {
             let put = self.node.map().active_backup().cloned();

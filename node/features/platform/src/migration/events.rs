@@ -21,9 +21,7 @@ impl PlatformAdmin {
     /// Runs an event's jobs if this node leads it. Returns whether the local replica has their results.
     pub(super) async fn migrate_event(&self, event_id: u64) -> Answer<bool> {
         let cluster = &self.node.parts.cluster;
-        let Some(replica) = self.node.router().assigned_replica(SaleId(event_id)) else {
-            return Ok(true);
-        };
+        let Some(replica) = self.node.router().assigned_replica(SaleId(event_id)) else { return Ok(true) };
         // The background jobs take care of it once it is unfrozen.
         if matches!(replica.level().await, Err(ReadFailure::Frozen)) {
             return Ok(true);
@@ -72,8 +70,7 @@ impl PlatformAdmin {
     }
 
     async fn has_served_level(&self, replica: &SaleHandle) -> Answer<bool> {
-        let current = replica.level().await;
-        Ok(current.map_err(|failure| self.node.read_failed(failure))? >= level::SERVED)
+        Ok(replica.level().await.map_err(|failure| self.node.read_failed(failure))? >= level::SERVED)
     }
 
     async fn adopt_level(&self, replica: &SaleHandle) -> Answer<()> {

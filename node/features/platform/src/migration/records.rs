@@ -40,10 +40,8 @@ impl PlatformAdmin {
 
     fn unfinished_organisers(&self) -> BTreeSet<String> {
         let map = self.node.map();
-        let entries = map.organisers.values();
-        let reserved = entries.filter(|it| it.state == SaleState::Reserved);
-        let names = reserved.map(|it| it.organiser.as_str());
-        names.chain(map.owners_of_records()).map(str::to_owned).collect()
+        let reserved = map.organisers.values().filter(|it| it.state == SaleState::Reserved);
+        reserved.map(|it| it.organiser.as_str()).chain(map.owners_of_records()).map(str::to_owned).collect()
     }
 
     async fn maintain(&self, name: &str, migrated_at: &mut BTreeMap<String, Instant>) -> Answer<()> {

@@ -117,15 +117,12 @@ impl PlatformAdmin {
 
     /// Returns whether this node's replica needs no schedule from the map.
     pub(super) async fn has_schedule(&self, event_id: u64) -> Answer<bool> {
-        let schedules = self.schedules_to_sync(event_id).await?;
-        Ok(schedules.is_none_or(|(stored, wanted)| stored == Some(wanted)))
+        Ok(self.schedules_to_sync(event_id).await?.is_none_or(|(stored, wanted)| stored == Some(wanted)))
     }
 
     pub(super) async fn repair_schedule(&self, event_id: u64) -> Answer<()> {
         let _guard = self.node.event_locks.lock(event_id).await;
-        let Some((stored, wanted)) = self.schedules_to_sync(event_id).await? else {
-            return Ok(());
-        };
+        let Some((stored, wanted)) = self.schedules_to_sync(event_id).await? else { return Ok(()) };
         if wanted.moves > stored.unwrap_or_default().moves {
             self.sync_files(event_id).await?;
         }

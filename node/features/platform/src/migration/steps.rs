@@ -100,8 +100,7 @@ impl PlatformAdmin {
         let (event_id, name) = (entry.sale_id, entry.name.clone());
         let found = match self.node.router().assigned_replica(SaleId(event_id)) {
             Some(replica) => {
-                let read = replica.peek(move |sale| effects::changes(from_level, level::SERVED, Some((sale, &entry))));
-                read.await.ok()
+                replica.peek(move |sale| effects::changes(from_level, level::SERVED, Some((sale, &entry)))).await.ok()
             }
             None => None,
         };
@@ -153,10 +152,8 @@ impl PlatformAdmin {
     async fn snapshot_groups(&self) {
         let cluster = &self.node.parts.cluster;
         for before in cluster.status() {
-            let is_missing = || {
-                let mut groups = cluster.status().into_iter();
-                groups.any(|now| now.group == before.group && now.snapshot < before.applied)
-            };
+            let is_missing =
+                || cluster.status().into_iter().any(|now| now.group == before.group && now.snapshot < before.applied);
             let mut asked_at: Option<Instant> = None;
             while is_missing() {
                 if asked_at.is_none_or(|at| at.elapsed() > RETRY_INTERVAL) {

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use onsale_admin::type_erased::blocking;
 use onsale_engine::providers::stored::PLATFORM;
 use onsale_log::peer::v1::ProblemFinding;
 use prometheus::Registry;
@@ -34,8 +35,7 @@ impl PlatformAdmin {
         while !*self.node.parts.leaving.borrow() {
             let registry = registry.clone();
             // Gathering asks the file system for its free space, which can block.
-            let metrics = tokio::task::spawn_blocking(move || registry.gather()).await;
-            let metrics = metrics.unwrap_or_default();
+            let metrics = blocking(move || registry.gather()).await.unwrap_or_default();
             let mut current = self.own_problems(&metrics);
             for (kind, subjects) in money.find(&self, &metrics).await {
                 current.extend(subjects.into_iter().take(SUBJECTS_MAX).map(|it| finding(kind, it)));
@@ -74,7 +74,7 @@ impl PlatformAdmin {
     /// Returns the scripts that PDFs could not show, and logs those that are new.
     async fn scripts_without_font(&self, known: &[String]) -> Vec<String> {
         let resources = Arc::clone(self.node.dispatcher().resources());
-        let scripts = tokio::task::spawn_blocking(move || resources.printer.missing_scripts()).await;
+        let scripts = blocking(move || resources.printer.missing_scripts()).await;
         let scripts = scripts.unwrap_or_default();
         for script in scripts.iter().filter(|it| !known.contains(it)) {
             tracing::warn!(
@@ -139,16 +139,13 @@ impl PlatformAdmin {
     fn unreachable_peers(&self) -> Vec<String> {
         let (cluster, map) = (&self.node.parts.cluster, self.node.map());
         // The map of a node that is joining may list nodes that left long ago.
-        let nodes = map.nodes.keys();
-        let silent = nodes.filter(|node| cluster.is_member() && cluster.is_silent(**node));
-        silent.map(u64::to_string).collect()
+        map.nodes.keys().filter(|node| cluster.is_member() && cluster.is_silent(**node)).map(u64::to_string).collect()
     }
 
     /// Includes the accounts that this node cannot open, but not those that are switched off.
     fn failing_payment_accounts(&self) -> Vec<String> {
         let (providers, map) = (&self.node.parts.settings.providers, self.node.map());
-        let stored = map.payment_accounts.values();
-        let stored = stored.filter(|it| it.is_active && it.kind != PLATFORM);
+        let stored = map.payment_accounts.values().filter(|it| it.is_active && it.kind != PLATFORM);
         let names = stored.map(|it| it.name.as_str()).chain(providers.names());
         names.filter(|name| providers.get(name).is_none_or(|it| it.is_failing())).map(String::from).collect()
     }

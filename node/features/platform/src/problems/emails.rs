@@ -14,9 +14,9 @@ use onsale_admin::staff_email::StaffEmail;
 use onsale_api::platform_problems::ProblemEmails;
 use onsale_auth::role::Right;
 use onsale_auth::username;
-use onsale_delivery::lock::lock;
 use onsale_log::peer::v1::ProblemReport;
 use onsale_team::members::organisers;
+use onsale_units::lock;
 use prost::Message as _;
 use tokio::task::spawn_blocking;
 use tokio::time::{Instant, sleep};
@@ -127,9 +127,7 @@ impl PlatformAdmin {
             });
             return join_all(emails).await.contains(&true);
         }
-        let Some(organiser) = self.problem_mail_server() else {
-            return false;
-        };
+        let Some(organiser) = self.problem_mail_server() else { return false };
         let email = self.problem_email(organiser, kind, found, occasion, language);
         self.send_problem(kind, email, self.problem_recipients()).await
     }

@@ -8,7 +8,7 @@ use std::sync::Arc;
 use anyhow::Context as _;
 use onsale_admin::type_erased::blocking;
 use onsale_api::call::{Answer, Refusal};
-use onsale_api::problem::Reason;
+use onsale_api::problem::{Problem, Reason};
 use onsale_backup::gap::TAKEOVER_GAP_FILE;
 use onsale_backup::generations::Lineage;
 use onsale_backup::lost_tail::{LostChanges, LostTail};
@@ -76,9 +76,7 @@ impl PlatformAdmin {
         let (store, _) = service.location().context("its settings are not open yet. See `onsale ctl backup show`")?;
         let (lineage, logs) = (Lineage::of(&self.node.parts.cluster).await, recovery.surviving_logs.clone());
         let read = move || {
-            let Some(old) = lineage.predecessor(&store)? else {
-                return anyhow::Ok(OldBackup::Absent);
-            };
+            let Some(old) = lineage.predecessor(&store)? else { return anyhow::Ok(OldBackup::Absent) };
             let location = old.to_string();
             Ok(OldBackup::Read { location, tail: Arc::new(LostTail::read(old, &logs, &service.data_dir)?) })
         };
@@ -214,7 +212,7 @@ fn without_backup(kind: RecoveryKind) -> RecoveryNote {
 }
 
 fn is_frozen(error: &anyhow::Error) -> bool {
-    error.downcast_ref::<onsale_api::problem::Problem>().is_some_and(|it| it.is(Reason::SaleFrozen))
+    error.downcast_ref::<Problem>().is_some_and(|it| it.is(Reason::SaleFrozen))
 }
 
 /// Accepts that the actor refuses a command, as it does if it is not on sale or has nothing to withdraw.

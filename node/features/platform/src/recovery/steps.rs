@@ -30,7 +30,7 @@ impl PlatformAdmin {
             0 => recovery.started_at_ms.saturating_sub(UNKNOWN_LOSS_MS),
             known_ms => known_ms,
         };
-        let (report, repairs) = Box::pin(self.money.compare_after_rewind(since_ms)).await?;
+        let (report, repairs) = self.money.compare_after_rewind(since_ms).await?;
         // After a guess, the buyer has what they paid for, so nothing has to be decided.
         let mut notes = Vec::from_iter(report.differences.iter().map(|it| match it.kind {
             ProviderFindingKind::GuessedTickets => note(format!(

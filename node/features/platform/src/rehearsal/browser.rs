@@ -10,6 +10,7 @@ use bytes::Bytes;
 use http_body_util::{BodyExt as _, Full};
 use hyper::{HeaderMap, Request, Uri};
 use hyper_util::rt::TokioIo;
+use onsale_admin::type_erased::blocking;
 use onsale_cluster::components::Io;
 use onsale_post::AddressGuard;
 use rustls::pki_types::ServerName;
@@ -72,21 +73,16 @@ impl Browser {
         let port = uri.port_u16().unwrap_or(if is_https { 443 } else { 80 });
         let addresses = if let Some(guard) = guard {
             let url = url.to_owned();
-            let found = onsale_admin::type_erased::blocking(move || guard.addresses(&url, TIMEOUT)).await;
+            let found = blocking(move || guard.addresses(&url, TIMEOUT)).await;
             found.map_err(|it| unresolved(it.detail.into_text()))?.map_err(unresolved)?
         } else if host.rsplit('.').next() == Some("localhost") {
             vec![(Ipv4Addr::LOCALHOST, port).into(), (Ipv6Addr::LOCALHOST, port).into()]
         } else {
-            let found = timeout(TIMEOUT, lookup_host((host, port))).await;
-            let found = found.unwrap_or_else(|elapsed| Err(elapsed.into()));
+            let found = timeout(TIMEOUT, lookup_host((host, port))).await.unwrap_or_else(|elapsed| Err(elapsed.into()));
             found.map_err(|it| unresolved(it.to_string()))?.collect()
         };
         let tls = if is_https {
-            Some(
-                onsale_admin::type_erased::blocking(connector)
-                    .await
-                    .map_err(|it| failed("certificate").at(url).value(it.detail))?,
-            )
+            Some(blocking(connector).await.map_err(|it| failed("certificate").at(url).value(it.detail))?)
         } else {
             None
         };
@@ -219,9 +215,7 @@ impl Page {
         let cause = match self.status {
             200 => return Ok(self),
             _ if self.header("onsale-echo") == "refused" => "other_cluster",
-            300..=399 => {
-                return Err(self.failed("redirect").value(without_token(&self.header("location"))));
-            }
+            300..=399 => return Err(self.failed("redirect").value(without_token(&self.header("location")))),
             401 | 403 | 405 | 406 => "blocked",
             413 => "too_large",
             429 => "rate_limited",

@@ -39,9 +39,7 @@ impl PlatformAdmin {
     pub(super) async fn hold_unpayable(self: Arc<Self>, on_sales: Vec<(u64, i64)>) {
         let (mut is_broken, mut unpayable) = (BTreeMap::<String, bool>::new(), Vec::new());
         for (event_id, opens_at_ms) in on_sales {
-            let Ok(checklist) = self.events.checklist(event_id).await else {
-                continue;
-            };
+            let Ok(checklist) = self.events.checklist(event_id).await else { continue };
             let providers = self.node.providers().named_by_event(SaleId(event_id));
             let untried = Vec::from_iter(providers.iter().filter(|it| !is_broken.contains_key(it.name.as_str())));
             let results = join_all(untried.iter().map(|it| self.cannot_sell(it, event_id))).await;

@@ -10,9 +10,9 @@ use onsale_admin::staff_email::StaffEmail;
 use onsale_api::call::Answer;
 use onsale_api::rehearsal::{RehearsalVerdict, StartRehearsal};
 use onsale_core::rejection::Phase;
-use onsale_delivery::lock::lock;
 use onsale_engine::archive::ArchiveSummary;
 use onsale_engine::offer;
+use onsale_units::lock;
 use tokio::time::{sleep, timeout};
 
 use super::browser::is_reserved;
@@ -32,7 +32,7 @@ impl PlatformAdmin {
     pub fn watch_on_sales(self: &Arc<Self>, configuration: String, has_shop: bool, language: String) {
         self.sale_rehearsals.configuration.get_or_init(|| configuration);
         if has_shop {
-            tokio::spawn(Arc::clone(self).rehearse_on_sales(language));
+            tokio::spawn(Arc::clone(self).rehearse_on_sales(language).boxed());
         }
     }
 
@@ -48,7 +48,7 @@ impl PlatformAdmin {
             let mut due = Vec::from_iter(current.iter().copied());
             due.retain(|it| self.opens_after_failure(it.0, it.1) && rechecked.insert(*it));
             if !due.is_empty() {
-                tokio::spawn(Arc::clone(&self).hold_unpayable(due));
+                tokio::spawn(Arc::clone(&self).hold_unpayable(due).boxed());
             }
             // An event waits for one round, so that one which is just being set up is not reported.
             for (event_id, opens_at_ms) in &current & &previous {

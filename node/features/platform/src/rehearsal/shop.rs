@@ -91,8 +91,7 @@ async fn https(browser: &Browser, page: &Page, now_ms: u64) -> Verdict {
     // Some browsers try HTTP first when a buyer types the name.
     let plain = browser.url.replacen("https:", "http:", 1);
     let missing = failed("no_upgrade").at(&plain);
-    let page = Browser::open(&plain, None).await?.get("/").await;
-    let page = page.map_err(|_| missing.clone().unproven_if(true))?;
+    let page = Browser::open(&plain, None).await?.get("/").await.map_err(|_| missing.clone().unproven_if(true))?;
     require(page.header("location").starts_with(&browser.url), missing)
 }
 

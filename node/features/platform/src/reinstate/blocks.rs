@@ -21,7 +21,7 @@ use onsale_core::rejection::Phase;
 use onsale_core::seating::SectionPlanes;
 use onsale_core::venue::SectionPlan;
 use onsale_domain::Sale;
-use onsale_domain::command::{Command, Request};
+use onsale_domain::command::{Command, Request, Service};
 
 use crate::PlatformAdmin;
 
@@ -61,15 +61,12 @@ impl PlatformAdmin {
         key: IdempotencyKey,
         lost: &LostOperation,
     ) -> Answer<Reinstated> {
-        let Some(snapshot) = self.seat_snapshot(event_id, lost).await? else {
-            return Ok(Reinstated::default());
-        };
+        let Some(snapshot) = self.seat_snapshot(event_id, lost).await? else { return Ok(Reinstated::default()) };
         let should_block = |seat: SeatState| match seat {
             SeatState::InOwnHold { .. } => snapshot.may_end_hold,
             _ => seat == SeatState::Free,
         };
-        let states = snapshot.seats.iter();
-        let targets = states.filter(|(_, seat)| should_block(**seat));
+        let targets = snapshot.seats.iter().filter(|(_, seat)| should_block(**seat));
         let seats: Vec<SeatRef> = targets.map(|(place, _)| *place).collect();
         if seats.is_empty() {
             return Ok(snapshot.report(false));
@@ -85,9 +82,7 @@ impl PlatformAdmin {
         for outcome in self.node.submit_all(event_id, records).await? {
             match to_result(event_id, key, outcome) {
                 Ok(_) => changed = true,
-                Err(problem) if problem.is_transient() || problem.status >= 500 => {
-                    return Err(problem.into());
-                }
+                Err(problem) if problem.is_transient() || problem.status >= 500 => return Err(problem.into()),
                 // Another buyer took a seat after the snapshot. The next snapshot shows what is left.
                 Err(_) => {}
             }
@@ -99,12 +94,11 @@ impl PlatformAdmin {
     /// Returns `None` if the order already exists.
     async fn seat_snapshot(&self, event_id: u64, lost: &LostOperation) -> Answer<Option<Snapshot>> {
         let lost = lost.clone();
-        self.node
-            .query(event_id, move |sale, now_ms| {
-                let exists = sale.order(lost.order).is_some_and(|it| it.hold == lost.hold);
-                (!exists).then(|| Snapshot::new(sale, &lost, now_ms))
-            })
-            .await
+        let read = self.node.query(event_id, move |sale, now_ms| {
+            let exists = sale.order(lost.order).is_some_and(|it| it.hold == lost.hold);
+            (!exists).then(|| Snapshot::new(sale, &lost, now_ms))
+        });
+        read.await
     }
 
     /// Returns the blocked seats that an order may take. Those are its own, but an order that was later cancelled may
@@ -115,19 +109,18 @@ impl PlatformAdmin {
             return Ok(Vec::new());
         }
         let (lost, own) = (lost.clone(), purpose(lost.order));
-        self.node
-            .query(event_id, move |sale, _| {
-                let (wanted, may_borrow) = (seats(sale, &lost), lost.acknowledged != Acknowledged::Confirmed);
-                let purposes = sale.purposes().iter();
-                let purposes =
-                    purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE));
-                let blocks = purposes.map(|it| Block {
-                    purpose: it.name.clone(),
-                    seats: seats_in(&it.seats).filter(|seat| wanted.contains(seat)).collect(),
-                });
-                blocks.filter(|block| !block.seats.is_empty()).collect()
-            })
-            .await
+        let read = self.node.query(event_id, move |sale, _| {
+            let (wanted, may_borrow) = (seats(sale, &lost), lost.acknowledged != Acknowledged::Confirmed);
+            let purposes = sale.purposes().iter();
+            let purposes =
+                purposes.filter(|it| it.name == own || may_borrow && it.name.starts_with(LOST_ORDER_PURPOSE));
+            let blocks = purposes.map(|it| Block {
+                purpose: it.name.clone(),
+                seats: seats_in(&it.seats).filter(|seat| wanted.contains(seat)).collect(),
+            });
+            blocks.filter(|block| !block.seats.is_empty()).collect()
+        });
+        read.await
     }
 
     /// Places a hold as if its partner were admitted and the blocked seats available. They stay blocked if it is refused.
@@ -144,7 +137,7 @@ impl PlatformAdmin {
             let unblock = Command::UnblockSeats { seats: &seats };
             records.push(encode((OPERATOR, NO_CHANNEL), extra_key(key, 0), unblock)?);
         }
-        let admit = onsale_domain::command::Service::AdmitLostHold { hold_key: key.0 };
+        let admit = Service::AdmitLostHold { hold_key: key.0 };
         let admit_key = extra_key(key, blocks.len() as u32 + 1);
         records.push(encode((OPERATOR, NO_CHANNEL), admit_key, admit.into())?);
         records.push(hold);
@@ -210,8 +203,7 @@ impl Snapshot {
         let blocked: BTreeSet<SeatRef> = blocked.flat_map(|it| seats_in(&it.seats)).collect();
         let hold = sale.hold(lost.hold);
         let hold = hold.filter(|hold| hold.partner == lost.seller.0 && hold.deadline_ms > now_ms);
-        let held = hold.iter().flat_map(|hold| seats_in(hold.seats.as_slice()));
-        let held: BTreeSet<SeatRef> = held.collect();
+        let held: BTreeSet<SeatRef> = hold.iter().flat_map(|hold| seats_in(hold.seats.as_slice())).collect();
         let mut planes = BTreeMap::new();
         let seats = seats(sale, lost).into_iter().map(|place| {
             let planes = (planes.entry(place.section)).or_insert_with(|| sale.planes(place.section));
@@ -275,17 +267,14 @@ impl Snapshot {
 impl SeatState {
     /// Looks a seat up in its section's bitmaps.
     fn from_planes(planes: Option<&SectionPlanes>, seat: u32) -> SeatState {
-        let Some(SectionPlanes::Seated { seats, held, sold, blocked }) = planes else {
-            return SeatState::Unknown;
-        };
+        let Some(SectionPlanes::Seated { seats, held, sold, blocked }) = planes else { return SeatState::Unknown };
         if seat >= *seats {
             return SeatState::Unknown;
         }
         // Each bitmap has one bit for each seat: seat 70 is bit 6 of word 1.
         let has = |plane: &[u64]| plane[seat as usize / 64] >> (seat % 64) & 1 == 1;
         let states = [(held, SeatState::Held), (sold, SeatState::Sold), (blocked, SeatState::Blocked)];
-        let found = states.into_iter().find(|(plane, _)| has(plane));
-        found.map_or(SeatState::Free, |(_, state)| state)
+        states.into_iter().find(|(plane, _)| has(plane)).map_or(SeatState::Free, |(_, state)| state)
     }
 }
 

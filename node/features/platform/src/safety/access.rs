@@ -15,9 +15,10 @@ use onsale_log::v1::map_change::Change;
 use onsale_map::{ApiKey, KeptDefault, Map, level};
 use onsale_team::usernames;
 use onsale_team::usernames::organiser_of;
-use onsale_units::{Message, message};
+use onsale_units::message;
 use serde_json::{Value, json};
 
+use super::setting;
 use crate::PlatformAdmin;
 
 /// The defaults that a request can drop, by their names in the API. TLS needs the nodes' configuration instead.
@@ -42,12 +43,11 @@ impl PlatformAdmin {
         if !caller.role.may(Right::ManageKeys) {
             return found;
         }
-        let mut add = |kind: &str, subject: String, (risk, remedy): (Message, Message), path: String| {
-            let fix = SafetyFix::new("DELETE", path, Value::Null);
-            found.push(UnsafeSetting { kind: kind.to_owned(), event_id: None, subject, risk, remedy, fix: Some(fix) });
+        let mut add = |row: UnsafeSetting, path: String| {
+            found.push(UnsafeSetting { fix: Some(SafetyFix::new("DELETE", path, Value::Null)), ..row });
         };
         for (name, default) in DROPPABLE.into_iter().filter(|(_, it)| caller.organiser.is_none() && map.keeps(*it)) {
-            let texts = match default {
+            let (risk, remedy) = match default {
                 KeptDefault::OpenMetrics if !settings.metrics_need_key => {
                     (message!("unsafe.metrics"), message!("unsafe.metrics_fix"))
                 }
@@ -71,7 +71,7 @@ impl PlatformAdmin {
                 }
                 _ => continue,
             };
-            add(name, String::new(), texts, format!("/v1/kept-defaults/{name}"));
+            add(setting(name, "", risk, remedy), format!("/v1/kept-defaults/{name}"));
         }
         for key in map.keys.values().filter(|key| caller.can_access(organiser_of(key)) && handles_all_orders(&map, key))
         {
@@ -79,7 +79,7 @@ impl PlatformAdmin {
             let holder = key.access.as_ref().map(|it| it.holder.as_str()).filter(|it| !it.is_empty());
             let subject = holder.map_or_else(|| id.to_owned(), |holder| format!("{holder} ({id})"));
             let path = format!("/v1/keys/{}/all-orders", onsale_units::url::percent_encode(id));
-            add("key_for_all_orders", subject, (message!("unsafe.key"), message!("unsafe.key_fix")), path);
+            add(setting("key_for_all_orders", &subject, message!("unsafe.key"), message!("unsafe.key_fix")), path);
         }
         let providers = map.identity_providers.values();
         for provider in providers.filter(|it| caller.can_access(&it.organiser) && !it.requires_verified_email) {
@@ -91,30 +91,19 @@ impl PlatformAdmin {
                 "client_id": provider.client_id,
                 "trust_unverified_email": false,
             });
-            found.push(UnsafeSetting {
-                kind: "unverified_sign_on".to_owned(),
-                event_id: None,
-                subject: provider.name.clone(),
-                risk: message!("unsafe.sign_on"),
-                remedy: message!("unsafe.sign_on_fix"),
-                fix: Some(SafetyFix::new("PUT", path, body)),
-            });
+            let (risk, remedy) = (message!("unsafe.sign_on"), message!("unsafe.sign_on_fix"));
+            let fix = Some(SafetyFix::new("PUT", path, body));
+            found.push(UnsafeSetting { fix, ..setting("unverified_sign_on", &provider.name, risk, remedy) });
         }
         // A trial on loopback has no outside partners.
         if caller.organiser.is_none() && settings.partner_calls_per_s == 0 && !settings.has_local_console {
-            let (risk, remedy) = (message!("unsafe.rate"), message!("unsafe.rate_key"));
-            let (kind, subject) = ("no_rate_limit".to_owned(), String::new());
-            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
+            found.push(setting("no_rate_limit", "", message!("unsafe.rate"), message!("unsafe.rate_key")));
         }
         if caller.organiser.is_none() && settings.has_shared_host {
-            let (risk, remedy) = (message!("unsafe.host"), message!("unsafe.host_fix"));
-            let (kind, subject) = ("shared_host".to_owned(), String::new());
-            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
+            found.push(setting("shared_host", "", message!("unsafe.host"), message!("unsafe.host_fix")));
         }
         if caller.organiser.is_none() && settings.serves_plaintext {
-            let (risk, remedy) = (message!("unsafe.plaintext"), message!("unsafe.plaintext_fix"));
-            let (kind, subject) = ("plaintext".to_owned(), String::new());
-            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
+            found.push(setting("plaintext", "", message!("unsafe.plaintext"), message!("unsafe.plaintext_fix")));
         }
         found
     }
@@ -146,10 +135,7 @@ impl PlatformAdmin {
         LimitKeyToOwnOrders { key_id: KeyId(key_id) }: LimitKeyToOwnOrders,
     ) -> Answer<()> {
         let map = self.node.map();
-        let before = match call.caller.organiser.as_deref() {
-            Some(own) => usernames::find(&map, &key_id, own),
-            None => map.keys.get(&key_id),
-        };
+        let before = usernames::find_for(&map, &key_id, &call.caller);
         let before = before.ok_or_else(|| Problem::new(Reason::UnknownKey, "no key has this ID"))?;
         if !is_outside_box_office(before) {
             return Err(Problem::bad_request("key_id: must be a partner's box-office key").into());

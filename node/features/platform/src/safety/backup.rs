@@ -2,17 +2,15 @@
 
 use onsale_api::safety::UnsafeSetting;
 use onsale_backup::Plaintext;
-use onsale_units::{Message, message};
+use onsale_units::message;
 
+use super::setting;
 use crate::PlatformAdmin;
 
 impl PlatformAdmin {
     pub(super) async fn unsafe_backup_settings(&self) -> Vec<UnsafeSetting> {
         let (status, mut found) = (self.node.backup_status().await, Vec::new());
-        let mut add = |kind: &str, risk: Message, remedy: Message| {
-            let (kind, subject) = (kind.to_owned(), String::new());
-            found.push(UnsafeSetting { kind, event_id: None, subject, risk, remedy, fix: None });
-        };
+        let mut add = |kind: &str, risk, remedy| found.push(setting(kind, "", risk, remedy));
         // A trial on loopback has nothing to lose, nor has a test copy.
         let is_real =
             !self.node.map().is_copy() && (self.node.has_public_url() || !self.node.parts.settings.has_local_console);

@@ -2,24 +2,18 @@
 
 use onsale_api::safety::UnsafeSetting;
 use onsale_post::DestinationConfig;
-use onsale_units::{Message, message};
+use onsale_units::message;
+
+use super::setting;
 
 pub(super) fn unsafe_settings(allow_private: &[String], destinations: &[DestinationConfig]) -> Vec<UnsafeSetting> {
-    let row = |kind: &str, subject: &str, risk: Message, remedy: Message| UnsafeSetting {
-        kind: kind.to_owned(),
-        event_id: None,
-        subject: subject.to_owned(),
-        risk,
-        remedy,
-        fix: None,
-    };
     let hosts = allow_private.iter().map(|host| {
-        row("shared_private_host", host, message!("unsafe.private_host"), message!("unsafe.private_host_fix"))
+        setting("shared_private_host", host, message!("unsafe.private_host"), message!("unsafe.private_host_fix"))
     });
     let unscoped = destinations
         .iter()
         .filter(|it| it.lacks_scope())
-        .map(|it| row("unscoped_webhook", &it.name, message!("unsafe.webhook"), message!("unsafe.webhook_fix")));
+        .map(|it| setting("unscoped_webhook", &it.name, message!("unsafe.webhook"), message!("unsafe.webhook_fix")));
     hosts.chain(unscoped).collect()
 }
 

@@ -17,9 +17,10 @@ use onsale_domain::event::policy::{Policy, TransferPolicy};
 use onsale_engine::archive::ArchiveSummary;
 use onsale_events::unsafe_terms::Term;
 use onsale_map::{SaleEntry, SaleState};
-use onsale_units::{Message, message};
+use onsale_units::message;
 use serde_json::{Value, json};
 
+use super::setting;
 use crate::PlatformAdmin;
 
 /// What the rows need to know of a sale that has not closed.
@@ -61,52 +62,44 @@ impl PlatformAdmin {
         }
         let replica = self.node.replica(event_id)?;
         let facts = replica.read_or_cached(Facts::read, |_: &ArchiveSummary| Some(None)).await;
-        let Some(facts) = facts.map_err(|failure| self.node.read_failed(failure))? else {
-            return Ok(Vec::new());
-        };
+        let Some(facts) = facts.map_err(|failure| self.node.read_failed(failure))? else { return Ok(Vec::new()) };
         let (subject, path) = (self.node.performance(event_id)?.label(), format!("/v1/events/{event_id}"));
         let mut found = Vec::new();
-        let mut add = |kind: &str, risk: Message, remedy: Message, (method, tail, body): (&str, &str, Value)| {
-            let (kind, subject) = (kind.to_owned(), subject.clone());
-            let fix = SafetyFix::new(method, format!("{path}{tail}"), body);
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: Some(fix) });
+        let mut add = |kind: &str, risk, remedy, fix| {
+            found.push(UnsafeSetting { event_id: Some(event_id), fix, ..setting(kind, &subject, risk, remedy) });
         };
+        let request =
+            |method: &str, tail: &str, body: Value| Some(SafetyFix::new(method, format!("{path}{tail}"), body));
 
         if defaults::is_invited_only(&event.organiser) && !self.node.map().sellers.restricted.contains(&event_id) {
-            let fix = ("PUT", "/sellers", json!({ "invited_only": true }));
+            let fix = request("PUT", "/sellers", json!({ "invited_only": true }));
             add("all_partners", message!("unsafe.partners"), message!("unsafe.partners_fix"), fix);
         }
         if self.node.draft_access(event_id) == Some(DraftAccess::AnyLink) {
             let listing = Listing { draft_access: Some(defaults::DRAFT_ACCESS), ..self.events.read_listing(event_id)? };
-            add(
-                "open_draft",
-                message!("unsafe.draft"),
-                message!("unsafe.draft_fix"),
-                ("PUT", "/listing", json!(listing)),
-            );
+            let fix = request("PUT", "/listing", json!(listing));
+            add("open_draft", message!("unsafe.draft"), message!("unsafe.draft_fix"), fix);
         }
         if lacks_end(&event, &facts.policy) {
             let ends_at = timestamp::format(event.starts_at_ms + defaults::EVENT_DURATION_MS as i64);
-            add(
-                "no_end",
-                message!("unsafe.end"),
-                message!("unsafe.end_fix"),
-                ("PATCH", "", json!({ "ends_at": ends_at })),
-            );
+            let fix = request("PATCH", "", json!({ "ends_at": ends_at }));
+            add("no_end", message!("unsafe.end"), message!("unsafe.end_fix"), fix);
         }
         if facts.has_unfair_room {
-            let fix = ("PUT", "/queue/options", json!({ "fair": true }));
+            let fix = request("PUT", "/queue/options", json!({ "fair": true }));
             add("unfair_room", message!("unsafe.room"), message!("unsafe.room_fix"), fix);
         }
         if let Some(terms) = facts.uncounted_cards {
-            let fix = ("PUT", "/membership-plan", json!(MembershipTerms { needs_place: Some(true), ..terms }));
+            let fix = request("PUT", "/membership-plan", json!(MembershipTerms { needs_place: Some(true), ..terms }));
             add("cards_beyond_capacity", message!("unsafe.cards"), message!("unsafe.cards_fix"), fix);
         }
-        if let Some(fix) = facts.prices.as_deref().and_then(limit_personal_codes) {
-            add("unlimited_codes", message!("unsafe.codes"), message!("unsafe.codes_fix"), ("PATCH", "/terms", fix));
+        if let Some(body) = facts.prices.as_deref().and_then(limit_personal_codes) {
+            let fix = request("PATCH", "/terms", body);
+            add("unlimited_codes", message!("unsafe.codes"), message!("unsafe.codes_fix"), fix);
         }
         let edit = |base: &str, values: Value| {
-            ("PATCH", "/terms", json!({ "policy": { "base": base, "values": values }, "on_conflict": "overwrite" }))
+            let policy = json!({ "base": base, "values": values });
+            request("PATCH", "/terms", json!({ "policy": policy, "on_conflict": "overwrite" }))
         };
         let has_date = event.starts_at_ms > 0;
         for term in self.events.unsafe_terms(&event.organiser, &facts.policy, &facts.options) {
@@ -142,27 +135,20 @@ impl PlatformAdmin {
             }
         }
         if !onsale_prices::policy::entry_faults(&facts.policy).is_empty() {
-            let (kind, risk, remedy) = ("entry_rules".into(), message!("unsafe.entry"), message!("unsafe.entry_fix"));
-            let subject = subject.clone();
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+            add("entry_rules", message!("unsafe.entry"), message!("unsafe.entry_fix"), None);
         }
         let sells = facts.has_opened || facts.has_room || event.details.sale_opens_at_ms > 0;
         if sells && facts.prices.is_none() && !event.test_mode && !event.organiser.is_empty() {
             let waits = facts.options.opening_needs_prices && !facts.has_opened;
             let risk = if waits { message!("unsafe.opening") } else { message!("unsafe.prices") };
-            let (kind, remedy, subject) = ("no_prices".into(), message!("unsafe.prices_fix"), subject.clone());
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+            add("no_prices", risk, message!("unsafe.prices_fix"), None);
         }
         if facts.prices.iter().any(|it| !onsale_prices::revealing_types(&it.list).is_empty()) {
-            let (kind, risk, remedy) = ("visible_code".into(), message!("unsafe.code"), message!("unsafe.code_fix"));
-            let subject = subject.clone();
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+            add("visible_code", message!("unsafe.code"), message!("unsafe.code_fix"), None);
         }
         // Only its author knows what an empty condition should allow, so no request fixes it.
         if onsale_prices::check_policy_conditions(&facts.policy.source).is_err() {
-            let (kind, risk, remedy) =
-                ("empty_condition".into(), message!("unsafe.empty"), message!("unsafe.empty_fix"));
-            found.push(UnsafeSetting { kind, event_id: Some(event_id), subject, risk, remedy, fix: None });
+            add("empty_condition", message!("unsafe.empty"), message!("unsafe.empty_fix"), None);
         }
         Ok(found)
     }

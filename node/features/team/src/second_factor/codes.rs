@@ -51,9 +51,7 @@ pub(super) fn step_of(secret: &str, typed: &str, now_ms: u64) -> Option<u64> {
 /// Uses up a recovery code, if it is one.
 pub(super) fn use_recovery_code(factor: &mut SecondFactor, typed: &str, now_ms: u64) -> bool {
     let hash = recovery_hash(typed);
-    let Some(index) = factor.recovery_hashes.iter().position(|it| *it == hash) else {
-        return false;
-    };
+    let Some(index) = factor.recovery_hashes.iter().position(|it| *it == hash) else { return false };
     factor.recovery_hashes.remove(index);
     (factor.failures, factor.locked_until_ms) = (0, 0);
     // A step in the future was recorded by a wrong clock.

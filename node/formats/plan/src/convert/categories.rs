@@ -66,8 +66,7 @@ impl<'p> Categories<'p> {
     fn add_undeclared(&mut self, plan: &'p Plan, warnings: &mut Warnings) -> Result<(), PlanError> {
         let fold = |name: &str| name.trim().to_lowercase();
         let similar = onsale_units::text::Names::new(plan.categories.iter().map(|category| &category.name));
-        let classes = self.classes.iter();
-        let declared: HashMap<_, _> = classes.map(|(name, class)| (fold(name), *class)).collect();
+        let declared: HashMap<_, _> = self.classes.iter().map(|(name, class)| (fold(name), *class)).collect();
         let rows = plan.zones.iter().flat_map(|zone| &zone.rows);
         for seat in rows.flat_map(|row| &row.seats) {
             let name: &'p str = &seat.category;

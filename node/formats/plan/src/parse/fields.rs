@@ -123,8 +123,7 @@ fn zones<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Zone>,
 
 fn areas<'de, A: MapAccess<'de>>(map: &mut A, cx: &Context) -> Result<Vec<Area>, A::Error> {
     let listed: Option<Vec<AreaFields>> = map.next_value_seed(Nullable(List::new(cx, ElementKind::Areas)))?;
-    let areas = listed.unwrap_or_default().into_iter().enumerate();
-    Ok(areas.map(|(n, area)| area.into_area(n, cx)).collect())
+    Ok(listed.unwrap_or_default().into_iter().enumerate().map(|(n, area)| area.into_area(n, cx)).collect())
 }
 
 fields!(Row, "a row", |row, map, cx| {

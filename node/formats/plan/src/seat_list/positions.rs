@@ -39,8 +39,7 @@ fn line_up(seats: &mut [Seat]) -> f64 {
         }
     }
     for at in 1..seats.len() {
-        let pair = number(&seats[at - 1]).zip(number(&seats[at]));
-        let is_aisle = pair.is_some_and(|(a, b)| a.abs_diff(b) > 2);
+        let is_aisle = number(&seats[at - 1]).zip(number(&seats[at])).is_some_and(|(a, b)| a.abs_diff(b) > 2);
         seats[at - 1].aisle_after = Some(is_aisle);
         seats[at].position.x = seats[at - 1].position.x + SEAT_PITCH + if is_aisle { AISLE } else { 0.0 };
     }

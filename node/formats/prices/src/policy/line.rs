@@ -135,10 +135,7 @@ impl Parser<'_> {
         // Ignore accents, unless they distinguish two sections.
         let mut by_loose = BTreeMap::new();
         let mut all = self.cx.sections.iter();
-        let collide = all.any(|name| {
-            let previous = by_loose.insert(loose(name), name);
-            previous.is_some_and(|other| other != name)
-        });
+        let collide = all.any(|name| by_loose.insert(loose(name), name).is_some_and(|other| other != name));
         let fold = |name: &str| if collide { exact(name) } else { loose(name) };
         let names: Vec<String> = self.cx.sections.iter().map(|name| fold(name)).collect();
         let mut indices = BTreeMap::new();

@@ -63,7 +63,7 @@ impl Period {
 }
 
 /// Returns when a kind of ticket is admitted at the doors whose rules `is_at_door` accepts.
-fn periods(policy: &Policy, (kind, section): (&str, u16), is_at_door: impl Fn(&EntryRule) -> bool) -> Vec<Period> {
+fn periods(policy: &Policy, kind: &str, section: u16, is_at_door: &dyn Fn(&EntryRule) -> bool) -> Vec<Period> {
     if policy.entry.rules.is_empty() {
         return vec![Period::of(&EntryRule::default())];
     }
@@ -85,8 +85,10 @@ impl EntryChange<'_> {
 
     /// Returns whether the tickets of a type and a section would be turned away, or lose time to stale rules.
     pub fn locks_out(&self, class: (&str, u16)) -> bool {
-        let both =
-            |is_at_door: &dyn Fn(&EntryRule) -> bool| [self.old, self.new].map(|it| periods(it, class, is_at_door));
+        let (kind, section) = class;
+        let both = |is_at_door: &dyn Fn(&EntryRule) -> bool| {
+            [self.old, self.new].map(|it| periods(it, kind, section, is_at_door))
+        };
         // A door may be closed or renamed, as long as another one is open.
         let loses_at = |[old, new]: [Vec<Period>; 2]| !new.is_empty() && self.is_wrong(&old, &new);
         let rules = self.old.entry.rules.iter().chain(&self.new.entry.rules);

@@ -70,10 +70,8 @@ impl Parser<'_> {
     }
 
     fn validated_text(&mut self, value: Option<&Value<'_>>, check: fn(String) -> Checked) -> String {
-        let text = value.and_then(|value| {
-            let checked = check(self.reader.text(value)?);
-            checked.map_err(|reason| self.error(value.span(), reason)).ok()
-        });
+        let text = value
+            .and_then(|value| check(self.reader.text(value)?).map_err(|reason| self.error(value.span(), reason)).ok());
         text.unwrap_or_default()
     }
 }

@@ -91,8 +91,7 @@ pub fn reschedule(policy: &Policy, starts_ms: u64, parse_time: TimeParser, shift
         return moved;
     }
     moved.source = shift(&policy.source, parse_time, &shifted);
-    let rules = moved.entry.rules.iter_mut();
-    let times = rules.flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
+    let times = moved.entry.rules.iter_mut().flat_map(|rule| [&mut rule.from_ms, &mut rule.until_ms]);
     // 0 means that a rule has no such limit, so it is neither shifted nor produced.
     for at_ms in times.filter(|at_ms| **at_ms > 0) {
         *at_ms = parse_time(&shifted(*at_ms as i64)).map_or(*at_ms, |to_ms| to_ms.max(1) as u64);

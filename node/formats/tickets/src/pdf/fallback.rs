@@ -5,11 +5,11 @@ use std::iter::once;
 use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
+use onsale_units::lock;
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_script::Script;
 
 use super::fonts::Fonts;
-use super::lock;
 
 /// There may be no font at all for a rare character, so a report also ends when the script is no longer missed.
 const REPORT_LIFETIME: Duration = Duration::from_secs(7 * 86_400);

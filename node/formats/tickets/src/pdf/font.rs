@@ -4,13 +4,13 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 
 use harfrust::{Buffer, ShapeOptions, ShapePlan, ShaperFont};
+use onsale_units::lock;
 use read_fonts::model::Blob;
 use read_fonts::model::glyph::outline::{DrawMemory, DrawOptions, PathElement};
 use read_fonts::types::{GlyphId, NameId};
 
 use super::cff::Outline;
 use super::faces::WEIGHT_AXIS;
-use super::lock;
 
 const PLANS_MAX: usize = 32;
 const OUTLINES_MAX: usize = 4096;

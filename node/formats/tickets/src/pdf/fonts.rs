@@ -5,12 +5,12 @@ use std::path::PathBuf;
 use std::sync::{Arc, LazyLock, Mutex};
 use std::time::{Duration, Instant};
 
+use onsale_units::lock;
 use read_fonts::model::Blob;
 use unicode_script::Script;
 
 use super::faces::{self, FILE_BYTES_MAX, Face, FontFile, Listed};
 use super::font::Font;
-use super::lock;
 use super::ranking::{Forms, Purpose, PurposeKey, rank};
 
 /// How long it may take until a newly installed font is used.

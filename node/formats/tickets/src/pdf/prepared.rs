@@ -4,10 +4,12 @@ use std::collections::VecDeque;
 use std::sync::{Arc, Mutex};
 use std::time::Instant;
 
+use onsale_units::lock;
+
 use super::fonts::Fonts;
 use super::glyphs::Glyphs;
 use super::layouts::Layouts;
-use super::{lock, text};
+use super::text;
 
 const ENTRIES_MAX: usize = 64;
 

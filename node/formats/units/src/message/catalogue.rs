@@ -32,8 +32,7 @@ pub(super) static TEMPLATES: LazyLock<BTreeMap<String, Vec<Part>>> = LazyLock::n
         };
         let id = message.id.name.strip_prefix("console-detail-")?;
         let comments = message.comment.map(|it| it.content).unwrap_or_default();
-        let elements = message.value?.elements.into_iter();
-        let parts: Vec<Part> = elements.map(|it| part(it, &comments)).collect();
+        let parts: Vec<Part> = message.value?.elements.into_iter().map(|it| part(it, &comments)).collect();
         Some((id.replace('-', "."), parts))
     });
     templates.collect()

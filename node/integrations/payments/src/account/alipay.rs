@@ -18,8 +18,8 @@ use super::text::{
 };
 use super::wire::{Message, Request};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, charge,
-    outside_refund, paid, unknown_status, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, awaiting,
+    charge, ended_unpaid, outside_refund, paid, unknown_status, unpaid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -88,7 +88,7 @@ impl Account for Alipay {
         let trade = self.call("alipay.trade.query", &json!({ "out_trade_no": number }))?;
         if trade["sub_code"] == NO_TRADE {
             // The buyer has not logged in at Alipay yet, so the payment is still open.
-            return Ok(unpaid(terms.id, true));
+            return Ok(awaiting(terms.id));
         }
         let trade = check_result(trade)?;
         if trade["out_trade_no"] != number {
@@ -106,12 +106,12 @@ impl Account for Alipay {
 
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         };
         let closed = self.call("alipay.trade.close", &json!({ "out_trade_no": number }))?;
         // 10000 is Alipay's code for success.
         if closed["code"] == "10000" || closed["sub_code"] == NO_TRADE {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         }
         // A trade that is paid or closed cannot be closed.
         let status = self.ask(terms)?;
@@ -208,7 +208,7 @@ impl Account for Alipay {
 
     fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
         let fetch = |day| changes::entries(self.statement(day), &["BILLNOTEXIST", "NOBILLDATA"], read);
-        Changes::of_statement((from_s, self.context.transport.now_s(), 8), fetch, |entry| {
+        Changes::of_statement(from_s, self.context.transport.now_s(), 8, fetch, |entry| {
             // A refund without a request number is identified by the number of its trade.
             let trade = entry.payment.and_then(|it| it.short()).unwrap_or_default();
             Ok(Origin::of_request(&entry.request, if entry.request.is_empty() { &trade } else { &entry.request }))

@@ -1,7 +1,9 @@
 //! A bounded cache of one provider ID or URL per payment. It only saves requests, so losing it is harmless.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::Mutex;
+
+use onsale_units::lock;
 
 use crate::PaymentId;
 
@@ -27,8 +29,4 @@ impl Cache {
             entries.remove(&oldest);
         }
     }
-}
-
-pub fn lock<T>(shared: &Mutex<T>) -> MutexGuard<'_, T> {
-    shared.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -88,7 +88,9 @@ impl Changes {
     /// Reads the statement of the day that contains `from_s`, if it is published. Days start at midnight in
     /// UTC+`offset_h`. `fetch` returns no entries for a day without transactions.
     pub(super) fn of_statement(
-        (from_s, now_s, offset_h): (u64, u64, i8),
+        from_s: u64,
+        now_s: u64,
+        offset_h: i8,
         fetch: impl FnOnce(Date) -> Result<Vec<Entry>, Failure>,
         origin: impl Fn(&Entry) -> Result<Origin, Failure>,
     ) -> Result<Changes, Failure> {
@@ -188,7 +190,7 @@ mod tests {
                 assert_eq!(day.to_string(), "2027-01-01");
                 Ok(Vec::new())
             };
-            let changes = Changes::of_statement((end_s - 1, now_s, 8), fetch, |_| Ok(Origin::Unassigned)).unwrap();
+            let changes = Changes::of_statement(end_s - 1, now_s, 8, fetch, |_| Ok(Origin::Unassigned)).unwrap();
             (changes.until_s, changes.is_latest)
         };
         assert_eq!(read(end_s + STATEMENT_LAG_S - 1), (end_s - 1, true));

@@ -14,16 +14,16 @@ use std::sync::{Mutex, OnceLock};
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_units::lock;
 use serde_json::{Value, json};
 
-use super::cache::lock;
 use super::changes::{Changes, ReadStatement};
 use super::probe::{Probe, require};
 use super::text::{format_hundredths, id, items, missing, parse_hundredths, reason, safe_id, string};
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
-    charge, closed, paid, processing, refused, unpaid,
+    awaiting, charge, closed, ended_unpaid, paid, processing, refused,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -93,7 +93,7 @@ impl Account for Paypal {
         // The order cannot be looked up any more. Report it as open, because a pending capture may still complete,
         // which a webhook would announce.
         if self.is_untraceable(terms) {
-            return Ok(unpaid(terms.id, true));
+            return Ok(awaiting(terms.id));
         }
         // Forget the previous redirect. The capture below stores it again if it is still needed.
         if self.page_to_revisit(terms.id).is_some() {
@@ -114,11 +114,11 @@ impl Account for Paypal {
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // An order cannot be voided. It is enough not to capture it.
         if self.is_untraceable(terms) {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         }
         match self.order(terms, &Purchase::default())? {
             Ok(order) => self.order_status(terms.id, &order).map(closed),
-            Err(_) => Ok(unpaid(terms.id, false)),
+            Err(_) => Ok(ended_unpaid(terms.id)),
         }
     }
 
@@ -195,8 +195,7 @@ impl Paypal {
 
     /// Remembers that an object from the API links to PayPal's sandbox.
     fn note_mode(&self, object: &Value) {
-        let mut links = items(&object["links"]).iter();
-        let is_test = links.any(|it| super::config::is_test_host(string(&it["href"])));
+        let is_test = items(&object["links"]).iter().any(|it| super::config::is_test_host(string(&it["href"])));
         self.has_seen_test_mode.fetch_or(is_test, Relaxed);
     }
 
@@ -250,8 +249,7 @@ impl Paypal {
 fn error_code(response: &Response) -> String {
     let body = response.message.json();
     let names = [&body["details"][0]["issue"], &body["name"], &body["error"]];
-    let code = names.into_iter().find_map(Value::as_str);
-    code.unwrap_or("").to_owned()
+    names.into_iter().find_map(Value::as_str).unwrap_or("").to_owned()
 }
 
 fn error_reason(response: &Response) -> String {
@@ -276,8 +274,7 @@ fn parse(response: Response) -> Result<Value, Failure> {
 }
 
 fn link<'a>(object: &'a Value, relation: &str) -> Option<&'a str> {
-    let mut links = items(&object["links"]).iter();
-    links.find(|link| link["rel"] == relation)?["href"].as_str()
+    items(&object["links"]).iter().find(|link| link["rel"] == relation)?["href"].as_str()
 }
 
 /// Derives a payment's status from its capture.

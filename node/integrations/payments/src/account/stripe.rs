@@ -25,7 +25,7 @@ use super::text::{id, missing, query, safe_id, string};
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
-    charge, closed, paid, refused, unpaid,
+    awaiting, charge, closed, ended_unpaid, paid, refused,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -92,7 +92,7 @@ impl Account for Stripe {
         let session = match self.find_session(terms) {
             // The buyer has not opened the page yet. An unchargeable amount falls through, to be reported as refused.
             Ok(None) if chargeable(terms.amount, &terms.currency).is_ok() => {
-                return Ok(unpaid(terms.id, true));
+                return Ok(awaiting(terms.id));
             }
             lookup => self.or_create(terms, lookup)?,
         };
@@ -109,7 +109,7 @@ impl Account for Stripe {
         // Create the session even if there is none yet. That uses up its idempotency key, so a lagging node cannot open
         // a new payment page.
         let Ok(mut session) = self.or_create(terms, self.find_session(terms))? else {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         };
         if session["status"] == "open" {
             let path = format!("/v1/checkout/sessions/{}", id(&session["id"])?);

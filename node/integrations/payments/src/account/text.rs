@@ -96,8 +96,7 @@ pub fn timestamp(at_s: u64) -> Timestamp {
 
 /// Returns the first second of a day in UTC.
 pub(crate) fn midnight_s(day: Date) -> u64 {
-    let midnight = Offset::UTC.to_timestamp(day.into());
-    midnight.map_or(0, |at| at.as_second().max(0) as u64)
+    Offset::UTC.to_timestamp(day.into()).map_or(0, |at| at.as_second().max(0) as u64)
 }
 
 /// Splits the id of a refund, `…R7`, into the short id of its payment and its number.

@@ -16,8 +16,8 @@ use super::probe::{Probe, require};
 use super::text::{format_beijing_time, missing, query, reason, safe_id};
 use super::wire::{Message, Request};
 use super::{
-    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, charge,
-    paid, unpaid,
+    Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, WebhookEvent, awaiting,
+    charge, ended_unpaid, paid,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, RefundState};
@@ -85,14 +85,14 @@ impl Account for Unionpay {
                 purchase_status(terms.id, &reply)
             }
             // After a refused card the buyer may try another on the same page.
-            _ => Ok(unpaid(terms.id, true)),
+            _ => Ok(awaiting(terms.id)),
         }
     }
 
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         // UnionPay has no close call. The page expires at `payTimeout`; a payment before then is treated as late.
         if terms.id.short().is_none() {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         }
         Ok(PaymentStatus { is_open: false, ..self.ask(terms)? })
     }
@@ -177,7 +177,7 @@ impl Account for Unionpay {
     fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
         let fetch = |day| changes::entries(self.statement(day), &["RESPCODE 98"], read);
         // A settlement day ends at 23:00 in Beijing, which is midnight at UTC+9.
-        Changes::of_statement((from_s, self.context.transport.now_s(), 9), fetch, |entry| self.origin(entry))
+        Changes::of_statement(from_s, self.context.transport.now_s(), 9, fetch, |entry| self.origin(entry))
     }
 }
 

@@ -19,7 +19,7 @@ use super::text::{format_beijing_time, id, integer, missing, query, reason, refu
 use super::wire::{Message, Request, Response};
 use super::{
     Account, AccountContext, Date, Failure, NextAction, PaymentTerms, Purchase, RefundRequest, Secret, WebhookEvent,
-    charge, outside_refund, paid, unknown_status, unpaid,
+    awaiting, charge, ended_unpaid, outside_refund, paid, unknown_status,
 };
 use crate::PaymentId;
 use crate::sandbox::{PaymentStatus, Refund, RefundState};
@@ -109,7 +109,7 @@ impl Account for Wechatpay {
         let number = terms.short_id()?;
         let response = self.get(&format!("{TRADES}/{number}?mchid={}", self.merchant_id))?;
         if error_code(&response) == "ORDERNOTEXIST" {
-            return Ok(unpaid(terms.id, true));
+            return Ok(awaiting(terms.id));
         }
         let trade = self.parse(response)?;
         if trade["out_trade_no"] != number {
@@ -120,12 +120,12 @@ impl Account for Wechatpay {
 
     fn close(&self, terms: &PaymentTerms) -> Result<PaymentStatus, Failure> {
         let Some(number) = terms.id.short() else {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         };
         let body = json!({ "mchid": self.merchant_id });
         let response = self.post(&format!("{TRADES}/{number}/close"), &body)?;
         if error_code(&response) == "ORDERNOTEXIST" {
-            return Ok(unpaid(terms.id, false));
+            return Ok(ended_unpaid(terms.id));
         }
         let closed = self.parse(response);
         // Only a query shows whether the buyer paid before the order was closed.
@@ -204,7 +204,7 @@ impl Account for Wechatpay {
 
     fn changes(&self, from_s: u64, read: ReadStatement) -> Result<Changes, Failure> {
         let fetch = |day| changes::entries(self.statement(day), &["NOSTATEMENTEXIST"], read);
-        Changes::of_statement((from_s, self.context.transport.now_s(), 8), fetch, |entry| {
+        Changes::of_statement(from_s, self.context.transport.now_s(), 8, fetch, |entry| {
             Ok(Origin::of_request(&entry.request, if entry.id.is_empty() { &entry.request } else { &entry.id }))
         })
     }
@@ -327,8 +327,8 @@ fn trade_status(payment: PaymentId, trade: &Value) -> Result<PaymentStatus, Fail
             let id = id(&trade["transaction_id"])?;
             Ok(paid(payment, vec![charge(id, amount, currency)]))
         }
-        "NOTPAY" | "USERPAYING" | "ACCEPT" | "PAYERROR" => Ok(unpaid(payment, true)),
-        "CLOSED" | "REVOKED" => Ok(unpaid(payment, false)),
+        "NOTPAY" | "USERPAYING" | "ACCEPT" | "PAYERROR" => Ok(awaiting(payment)),
+        "CLOSED" | "REVOKED" => Ok(ended_unpaid(payment)),
         state => Err(unknown_status(state)),
     }
 }

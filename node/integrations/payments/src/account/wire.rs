@@ -40,8 +40,7 @@ pub struct Response {
 impl Message {
     /// Returns a header's value, or an empty string.
     pub fn header(&self, name: &str) -> &str {
-        let mut headers = self.headers.iter();
-        let header = headers.find(|(key, _)| key.eq_ignore_ascii_case(name));
+        let header = self.headers.iter().find(|(key, _)| key.eq_ignore_ascii_case(name));
         header.map_or("", |(_, value)| value)
     }
 

@@ -23,8 +23,7 @@ impl Signer {
     pub fn sign(&self, text: &[u8]) -> Result<String, VerifyError> {
         let mut signature = vec![0; self.0.public().modulus_len()];
         let random = SystemRandom::new();
-        let signed = self.0.sign(&RSA_PKCS1_SHA256, &random, text, &mut signature);
-        signed.map_err(|_| VerifyError::Key)?;
+        self.0.sign(&RSA_PKCS1_SHA256, &random, text, &mut signature).map_err(|_| VerifyError::Key)?;
         Ok(STANDARD.encode(signature))
     }
 }

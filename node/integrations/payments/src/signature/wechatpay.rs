@@ -40,8 +40,7 @@ pub fn decrypt(key: &str, sealed: EncryptedResource<'_>) -> Result<Vec<u8>, Veri
     let mut text = base64(sealed.ciphertext)?;
     let aad = Aad::from(sealed.associated_data.as_bytes());
     let nonce = Nonce::assume_unique_for_key(nonce);
-    let plaintext = LessSafeKey::new(key).open_in_place(nonce, aad, &mut text);
-    let len = plaintext.map_err(|_| VerifyError::Wrong)?.len();
+    let len = LessSafeKey::new(key).open_in_place(nonce, aad, &mut text).map_err(|_| VerifyError::Wrong)?.len();
     text.truncate(len);
     Ok(text)
 }

@@ -81,8 +81,7 @@ impl Language {
 
     /// Returns a phrase with its placeholders as `{name}`.
     pub fn text(&self, key: &str) -> &str {
-        let phrase = self.locale.toml_phrase(key);
-        phrase.unwrap_or_else(|| self.locale.text(&self.key(key)))
+        self.locale.toml_phrase(key).unwrap_or_else(|| self.locale.text(&self.key(key)))
     }
 
     pub fn has(&self, key: &str) -> bool {

@@ -81,8 +81,7 @@ pub(super) fn order(notice: &Notice, wording: &Wording) -> String {
 }
 
 fn bank_details(notice: &Notice) -> Vec<String> {
-    let rows = notice.bank_details().iter();
-    Vec::from_iter(rows.map(|(label, value)| notice.phrases().labelled(label, value)))
+    Vec::from_iter(notice.bank_details().iter().map(|(label, value)| notice.phrases().labelled(label, value)))
 }
 
 /// Puts each text that is not empty on one line.

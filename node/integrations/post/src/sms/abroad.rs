@@ -2,8 +2,10 @@
 //! expensive to reach.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
+
+use onsale_units::lock;
 
 use crate::DestinationConfig;
 
@@ -27,7 +29,7 @@ impl Allowance {
         if listed.any(|code| !code.is_empty() && number.starts_with(code.as_str())) {
             return Ok(());
         }
-        let mut recent = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut recent = lock(&self.0);
         recent.retain(|_, at| now.duration_since(*at) < DAY);
         if recent.len() >= PER_DAY && !recent.contains_key(id) {
             return Err("today's SMS to unlisted countries are used up. Add this one to other_countries");

@@ -175,8 +175,7 @@ pub(super) fn check(config: &DestinationConfig) -> Result<(), String> {
         if template.code.is_empty() {
             return Err(format!("templates: {name} has no code"));
         }
-        let mut variables = template.variables.iter();
-        if let Some(variable) = variables.find(|it| !kind.provides(**it)) {
+        if let Some(variable) = template.variables.iter().find(|it| !kind.provides(**it)) {
             return Err(format!("templates: {name} has no variable {}", json!(variable)));
         }
     }

@@ -1,9 +1,10 @@
 //! Access tokens for XOAUTH2, from an OAuth 2.0 token endpoint (RFC 6749) or from a file.
 
 use std::path::PathBuf;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::{Duration, Instant};
 
+use onsale_units::lock;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use ureq::Agent;
@@ -154,7 +155,7 @@ impl Tokens {
     }
 
     fn grant(&self) -> MutexGuard<'_, Grant> {
-        self.grant.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.grant)
     }
 }
 

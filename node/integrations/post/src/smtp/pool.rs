@@ -6,7 +6,7 @@
 use std::sync::{Arc, Condvar, Mutex, PoisonError, Weak};
 use std::time::{Duration, Instant};
 
-use super::lock;
+use onsale_units::lock;
 
 /// An idle connection counts against the account's limit, which other nodes share.
 const IDLE_MAX: Duration = Duration::from_secs(5);

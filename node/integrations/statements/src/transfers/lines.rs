@@ -105,7 +105,7 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
         };
         let (exact, similar) = index.find(&text);
         let [exact, similar] = [exact, similar].map(|found| Vec::from_iter(found.into_iter().map(|at| all[at])));
-        let (parts, mut reason) = divide(row, &text, (&exact, &similar), transfers);
+        let (parts, mut reason) = divide(row, &text, &exact, &similar, transfers);
         if row.kind == RowKind::Returned {
             reason = Some(Reason::Returned);
         } else if row.amount < 0 {
@@ -135,7 +135,8 @@ pub fn lines(file: &[u8], statement: &Statement, transfers: &Transfers) -> Vec<L
 fn divide(
     row: &Row,
     text: &Text,
-    (exact, similar): (&[EventOrder], &[EventOrder]),
+    exact: &[EventOrder],
+    similar: &[EventOrder],
     transfers: &Transfers,
 ) -> (Vec<(EventOrder, i64)>, Option<Reason>) {
     let named = || exact.iter().map(|it| &transfers[it]);

@@ -9,6 +9,7 @@ use tonic::{Request, Status};
 use super::AfterSale;
 use crate::call::Call;
 use crate::privacy::seal_person;
+use crate::sales::execute_command;
 use crate::status;
 
 fn ticket(violations: &mut Violations, order_id: &[u8], place: u32) -> (OrderId, u16) {
@@ -54,7 +55,6 @@ impl AfterSale {
 
     async fn submit(&self, call: &Call, event_id: u64, key: &[u8], service: Service) -> Result<u64, Status> {
         let key = Some(key.to_vec());
-        let request = call.new_request(EncryptedCommand { event_id, key, service });
-        Ok(self.sales.execute(request).await?.log_index)
+        Ok(execute_command(&self.port, call, EncryptedCommand { event_id, key, service }).await?.log_index)
     }
 }

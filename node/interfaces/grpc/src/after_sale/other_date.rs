@@ -4,6 +4,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::price::ShortString;
@@ -19,7 +20,6 @@ use onsale_engine::exchanges;
 use onsale_engine::input::{EncryptedCommand, Violations};
 use onsale_engine::privacy::Decryptor;
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
@@ -28,6 +28,7 @@ use crate::payment_page::Page;
 use crate::payments::Payments;
 use crate::privacy::seal_person;
 use crate::sales::{id_or_key, parse_id};
+use crate::status::refused;
 use crate::{CallCategory, Port, reads, status};
 
 /// The holders have to fit into one command.
@@ -51,8 +52,8 @@ pub(super) async fn quote(
     request: Request<pb::QuoteDateExchangeRequest>,
 ) -> Result<pb::QuoteDateExchangeResponse, Status> {
     let message = request.get_ref();
-    let hold = (message.event_id, parse_id("hold_id", &message.hold_id)?);
-    let subject = Subject::new(port, &request, message.tickets.as_ref(), hold)?;
+    let hold = HoldId(parse_id("hold_id", &message.hold_id)?);
+    let subject = Subject::new(port, &request, message.tickets.as_ref(), SaleId(message.event_id), hold)?;
     let (_, CounterQuote { due, credit, refund, kept, .. }, _) = subject.quote(OrderId(0)).await?;
     Ok(pb::QuoteDateExchangeResponse { due, credit, refund, kept })
 }
@@ -63,11 +64,11 @@ pub(super) async fn exchange(
 ) -> Result<pb::ExchangeDateResponse, Status> {
     let (partners, message) = (port.partners()?, request.get_ref());
     let mut new = message.order.clone().unwrap_or_default();
-    let hold = (new.event_id, parse_id("order.hold_id", &new.hold_id)?);
+    let hold = HoldId(parse_id("order.hold_id", &new.hold_id)?);
     parse_id("order.idempotency_key", &new.idempotency_key)?;
     let order_id = id_or_key(new.order_id.clone(), new.idempotency_key.clone());
     let order = OrderId(parse_id("order.order_id", &order_id)?);
-    let subject = Subject::new(port, &request, message.tickets.as_ref(), hold)?;
+    let subject = Subject::new(port, &request, message.tickets.as_ref(), SaleId(new.event_id), hold)?;
     // The page's options matter only if something is due.
     let page = Page::new(&mut new, partners).map_err(status::bad_request);
     let call = Call::new(&request).checking(new.contact.as_deref(), "");
@@ -76,7 +77,7 @@ pub(super) async fn exchange(
     // If this is a retry, its start fails or changes nothing, and the earlier attempt has the outcome.
     let started = async {
         let (exchange, quote, old) = subject.quote(order).await?;
-        check_amounts(message, quote).map_err(rejected)?;
+        check_amounts(message, quote).map_err(refused)?;
         if quote.due > 0 {
             page.as_ref().map_err(Status::clone)?.check_available()?;
         }
@@ -86,15 +87,15 @@ pub(super) async fn exchange(
     let payment = loop {
         match subject.read(subject.new_event, query).await {
             Ok(Some(Progress::Done)) => break None,
-            Ok(Some(Progress::Refused { why })) => return Err(rejected(why)),
+            Ok(Some(Progress::Refused { why })) => return Err(refused(why)),
             Ok(Some(Progress::HasPayment)) => {
                 let read =
                     call.new_request(pb::GetPaymentRequest { event_id: new.event_id, order_id: order_id.clone() });
-                let response = Payments::new(port.clone()).get_payment(read).await;
-                let payment = response.map_err(|_| status::unknown_outcome())?.into_inner().payment.unwrap_or_default();
+                let response = Payments::new(port.clone()).get_payment(read).boxed().await;
+                let payment = response.map_err(|_| status::unknown_outcome())?.payment.unwrap_or_default();
                 let page = page?;
                 if payment.provider != new.provider {
-                    return Err(rejected(Rejection::KeyReused));
+                    return Err(refused(Rejection::KeyReused));
                 }
                 break Some(page.open(partners, payment).await?);
             }
@@ -118,23 +119,19 @@ fn check_amounts(message: &pb::ExchangeDateRequest, quote: CounterQuote) -> Resu
     }
 }
 
-fn rejected(reason: Rejection) -> Status {
-    status::rejected(reason, 0)
-}
-
 impl<'a> Subject<'a> {
     fn new(
         port: &'a Port,
         request: &dyn RequestHead,
         tickets: Option<&pb::OldTickets>,
-        (event_id, hold): (u64, u128),
+        new_event: SaleId,
+        hold: HoldId,
     ) -> Result<Subject<'a>, Status> {
         let (reader, deadline) = reads::admit(port, CallCategory::Selling, request)?;
         let tickets = tickets.ok_or_else(|| status::bad_field("tickets", "is missing"))?;
-        let (old_event, new_event) = (SaleId(tickets.event_id), SaleId(event_id));
+        let old_event = SaleId(tickets.event_id);
         let find = |id| port.router().event(id).filter(|it| reader.bound.can_access(&it.organiser));
-        let (old, new) =
-            find(old_event).zip(find(new_event)).ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        let (old, new) = find(old_event).zip(find(new_event)).ok_or_else(status::unknown_event)?;
         let mut violations = Violations::default();
         if old_event == new_event {
             violations.add("tickets.event_id", "is the hold's own event. Use MakeDeal instead");
@@ -151,7 +148,7 @@ impl<'a> Subject<'a> {
             order: OrderId(violations.uuid("tickets.order_id", &tickets.order_id)),
             places: violations.places("tickets.places", &tickets.places),
             new_event,
-            hold: HoldId(hold),
+            hold,
         };
         violations.finish(subject).map_err(status::bad_request)
     }
@@ -159,7 +156,7 @@ impl<'a> Subject<'a> {
     async fn read<Q: EventQuery>(&self, event: SaleId, query: Q) -> Result<Q::Output, Status> {
         let read = exchanges::read(&*self.port.partners()?.router, event, query);
         let result = tokio::time::timeout_at(self.deadline, read).await.unwrap_or(Err(FailureReason::NoLeader));
-        result.map_err(|reason| status::failed(reason, 0))?.map_err(rejected)
+        result.map_err(|reason| status::failed(reason, 0))?.map_err(refused)
     }
 
     async fn quote(&self, new_order: OrderId) -> Result<(Exchange, CounterQuote, OldTickets), Status> {
@@ -177,8 +174,8 @@ impl<'a> Subject<'a> {
         let query = QuoteTradeIn { order, places: old.places.clone(), cost: cart.cost };
         let quote = self.read(self.old_event, query).await?;
         let links = [(self.old_event, order), (self.new_event, new_order)];
-        let exchange = Exchange::quoted(links, (hold, partner), &old, &cart, quote);
-        Ok((exchange.map_err(rejected)?, quote, old))
+        let exchange = Exchange::quoted(links, hold, partner, &old, &cart, quote);
+        Ok((exchange.map_err(refused)?, quote, old))
     }
 
     /// Sends the request to the new event, with the old order's personal data encrypted for it.
@@ -199,7 +196,7 @@ impl<'a> Subject<'a> {
         let mut people = Vec::new();
         for envelope in old.holders.iter().chain([&old.contact]) {
             let person = envelope.as_ref().map(|it| decryptor.decrypt(Some(it)));
-            people.push(person.transpose().map_err(rejected)?);
+            people.push(person.transpose().map_err(refused)?);
         }
         if given.is_some() {
             people.pop();

@@ -30,9 +30,9 @@ pub(super) async fn deal_or_gift_card(
     let event = SaleId(message.event_id);
     let replica = match reads::find_replica(port, reader, event, Consistency::Leader, deadline).await? {
         Location::Local(replica) => replica,
-        Location::Remote(channel) => return Ok(peer::forward(channel, message, reader, deadline).await?.into_inner()),
+        Location::Remote(channel) => return peer::forward(channel, message, reader, deadline).await,
     };
-    reads::await_local(deadline, replica.read_barrier()).await?;
+    reads::prove_leadership(&replica, deadline).await?;
     let copy = message.clone();
     let read = replica.read_now(move |sale, now_ms| deal(sale, copy, reader, now_ms));
     let result = reads::await_local(deadline, read).await?;
@@ -61,8 +61,7 @@ fn deal(
         Quoted::Resale(resale) => Made::Resale(resale),
     });
     let mut violations = Violations::default();
-    let hold_field = ("hold_id", &message.hold_id[..]);
-    let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), message.event_id, hold_field);
+    let (mut deal, hold, buyer) = violations.deal(requested.as_ref(), message.event_id, "hold_id", &message.hold_id);
     let mut voucher_balance = 0;
     if let Some(Made::Voucher(code)) = &requested {
         let key = voucher::key_in(sale, code);
@@ -76,8 +75,8 @@ fn deal(
         deal = Deal::Voucher { key };
     }
     violations.finish(()).map_err(status::bad_request)?;
-    let ids = (HoldId(hold.unwrap_or(0)), BuyerId(buyer));
-    let quote = sale.quote_deal(&deal, ids, (reader.partner, reader.channel), now_ms);
+    let hold = HoldId(hold.unwrap_or(0));
+    let quote = sale.quote_deal(&deal, hold, BuyerId(buyer), reader.partner, reader.channel, now_ms);
     let quote = quote.map_err(to_status)?;
     let price = quote.price.map(|it| price_message(&it, quote.channel));
     Ok(pb::QuoteDealResponse {
@@ -98,10 +97,10 @@ pub(super) fn resale(
     now_ms: u64,
 ) -> Result<pb::QuoteResaleResponse, Status> {
     let mut violations = Violations::default();
-    let ticket =
-        (OrderId(violations.uuid("order_id", &message.order_id)), violations.ticket_index("place", message.place));
+    let order = OrderId(violations.uuid("order_id", &message.order_id));
+    let place = violations.ticket_index("place", message.place);
     violations.finish(()).map_err(status::bad_request)?;
-    let quote = sale.quote_resale(ticket, message.price, partner, now_ms);
+    let quote = sale.quote_resale(order, place, message.price, partner, now_ms);
     let quote = quote.map_err(|reason| status::rejected(reason, now_ms))?;
     Ok(pb::QuoteResaleResponse {
         price: quote.price,

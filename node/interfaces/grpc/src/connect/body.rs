@@ -10,7 +10,6 @@ use http_body_util::{BodyExt as _, Full, StreamBody};
 use hyper::body::{Frame, Incoming};
 use hyper::header::{CONTENT_ENCODING, CONTENT_TYPE, HeaderValue};
 use hyper::{Response, Version};
-use onsale_proto::channel::v1::FailureReason;
 use prost_reflect::MessageDescriptor;
 use tokio::sync::Semaphore;
 use tokio::time::timeout;
@@ -49,7 +48,7 @@ impl Codec {
     pub fn request(self, upload: Upload, bytes_max: usize) -> Body {
         Body::new(StreamBody::new(futures::stream::once(async move {
             let read = timeout(UPLOAD_TIMEOUT, upload.read(bytes_max)).await;
-            let mut bytes = read.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
+            let mut bytes = read.map_err(|_| status::deadline_passed())??;
             if self.is_gzip {
                 bytes = inflate(&bytes, bytes_max)?;
             }

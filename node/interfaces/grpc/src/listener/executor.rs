@@ -8,13 +8,14 @@ use std::panic::AssertUnwindSafe;
 use std::pin::pin;
 use std::sync::atomic::Ordering::{AcqRel, Acquire, Relaxed};
 use std::sync::atomic::{AtomicBool, AtomicU8};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::task::{Context, Poll, Wake, Waker};
 
 use futures::future::BoxFuture;
 use futures::stream::FuturesUnordered;
 use futures::task::AtomicWaker;
 use futures::{FutureExt as _, StreamExt as _};
+use onsale_units::lock;
 use tokio::task::coop::unconstrained;
 use tokio::task::yield_now;
 
@@ -81,7 +82,7 @@ impl Executor {
     }
 
     fn arrivals(&self) -> MutexGuard<'_, Vec<BoxFuture<'static, ()>>> {
-        self.0.calls.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0.calls)
     }
 }
 

@@ -2,24 +2,28 @@
 
 use std::time::Duration;
 
-use onsale_actors::codec::record;
 use onsale_core::ids::{ChannelId, IdempotencyKey, OrderId, PartnerId, SaleId};
 use onsale_core::price::ShortString;
 use onsale_domain::command::{Command, Service};
 use onsale_domain::payments::PaymentNote;
-use onsale_proto::channel::v1::{AbandonPaymentRequest, GetPaymentRequest, Payment, PaymentState};
+use onsale_proto::channel::v1::{
+    AbandonPaymentRequest, AbandonPaymentResponse, GetPaymentRequest, Payment, PaymentState,
+};
 use tokio::time::Instant;
 use tonic::{Request, Status};
 
 use super::Payments;
 use crate::payment_page::Page;
 use crate::sales::parse_id;
-use crate::{CallCategory, Partners, reads, status, unary};
+use crate::{CallCategory, Partners, reads, unary};
 
 const REFUSAL_TIMEOUT: Duration = Duration::from_secs(5);
 
 impl Payments {
-    pub(super) async fn abandon(&self, request: Request<AbandonPaymentRequest>) -> Result<Payment, Status> {
+    pub async fn abandon_payment(
+        &self,
+        request: Request<AbandonPaymentRequest>,
+    ) -> Result<AbandonPaymentResponse, Status> {
         let partners = self.port.partners()?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let AbandonPaymentRequest { event_id, order_id } = request.into_inner();
@@ -27,12 +31,12 @@ impl Payments {
         let payment = self.read(query.clone(), reader, deadline).await?;
         let is_awaited_transfer = payment.state() == PaymentState::Processing && payment.transfer.is_some();
         if payment.state() != PaymentState::Awaiting && !is_awaited_transfer {
-            return Ok(payment);
+            return Ok(AbandonPaymentResponse { payment: Some(payment) });
         }
         let (order, provider) = order_and_provider(&payment)?;
         let command = Service::NotePayment { order, provider, note: PaymentNote::Abandoned };
         submit_as_provider(partners, SaleId(event_id), command.into(), deadline).await?;
-        self.read(query, reader, deadline).await
+        Ok(AbandonPaymentResponse { payment: Some(self.read(query, reader, deadline).await?) })
     }
 }
 
@@ -77,8 +81,5 @@ pub(super) async fn submit_as_provider(
         hash: 0,
         command,
     };
-    let mut encoded = Vec::new();
-    record::encode(&request, &mut encoded).map_err(|error| status::internal(&error.to_string()))?;
-    let answer = unary::submit(&partners.gateway, sale, encoded, deadline, None).await;
-    status::into_result(answer, partners.clock.now_ms()).map(drop)
+    unary::submit_command(partners, sale, &request, deadline).await.map(drop)
 }

@@ -3,7 +3,7 @@
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::Money;
 use onsale_engine::providers::built_in;
-use onsale_proto::channel::v1::{FinishTestPaymentRequest, GetPaymentRequest, Payment, PaymentState};
+use onsale_proto::channel::v1::{FinishTestPaymentRequest, FinishTestPaymentResponse, GetPaymentRequest, PaymentState};
 use tonic::{Request, Status};
 
 use super::Payments;
@@ -12,10 +12,10 @@ use crate::sales::parse_id;
 use crate::{CallCategory, reads, status};
 
 impl Payments {
-    pub(super) async fn finish_in_sandbox(
+    pub async fn finish_test_payment(
         &self,
         request: Request<FinishTestPaymentRequest>,
-    ) -> Result<Payment, Status> {
+    ) -> Result<FinishTestPaymentResponse, Status> {
         let partners = self.port.partners()?;
         let (reader, deadline) = reads::admit(&self.port, CallCategory::Selling, &request)?;
         let FinishTestPaymentRequest { event_id, order_id, abandon } = request.into_inner();
@@ -23,7 +23,7 @@ impl Payments {
         let query = GetPaymentRequest { event_id, order_id };
         let payment = self.read(query.clone(), reader, deadline).await?;
         if payment.state() != PaymentState::Awaiting {
-            return Ok(payment);
+            return Ok(FinishTestPaymentResponse { payment: Some(payment) });
         }
         let event = partners.router.event(sale);
         if payment.provider != built_in::NAME || !event.is_some_and(|event| event.test_mode) {
@@ -37,6 +37,6 @@ impl Payments {
             built_in::pay_command(order, Money::new(&payment.currency, payment.amount))
         };
         submit_as_provider(partners, sale, command, deadline).await?;
-        self.read(query, reader, deadline).await
+        Ok(FinishTestPaymentResponse { payment: Some(self.read(query, reader, deadline).await?) })
     }
 }

@@ -19,7 +19,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::Sales;
 use crate::orders::{extras, order_message};
-use crate::probe::{GROUP, named_groups, no_leader};
+use crate::probe::{GROUP, named_groups};
+use crate::status::no_leader;
 use crate::{CallCategory, Port, peer, reads, references, status};
 
 /// The metadata with a checksum of all events and their groups. Nodes that disagree could overlook a new or moved event.

@@ -3,13 +3,13 @@
 //! No state is kept here. A retry resumes where the first call stopped, and holds that are left behind expire.
 
 use bytes::Bytes;
+use futures::FutureExt as _;
 use futures::future::join_all;
 use onsale_core::rejection::Rejection;
 use onsale_engine::input::{SeasonHold, Violations};
 use onsale_engine::routing::peer::is_rejected_with;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;
-use onsale_proto::channel::v1::sales_service_server::SalesService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
@@ -91,19 +91,12 @@ impl Seasons {
         hold_id: &Bytes,
         total_max: Option<i64>,
     ) -> Result<pb::HoldSeasonResponse, Status> {
-        let read = events.iter().map(|event_id| {
-            self.sales.get_hold(call.new_request(pb::GetHoldRequest {
-                event_id: *event_id,
-                hold_id: hold_id.clone(),
-                name_seats: true,
-            }))
-        });
-        let read = join_all(read.collect::<Vec<_>>()).await;
+        let read = self.get_holds(call, events, hold_id).await;
         let mut response =
             pb::HoldSeasonResponse { hold_id: hold_id.clone(), deadline_ms: u64::MAX, ..Default::default() };
         for (at, (event_id, read)) in events.iter().copied().zip(read).enumerate() {
-            let hold = read.map_err(|error| with_event_id(event_id, error))?.into_inner();
-            let refuse = |reason| Err(with_event_id(event_id, status::rejected(reason, 0)));
+            let hold = read.map_err(|error| with_event_id(event_id, error))?;
+            let refuse = |reason| Err(with_event_id(event_id, status::refused(reason)));
             if hold.is_event_cancelled {
                 return refuse(Rejection::EventCancelled);
             }
@@ -130,27 +123,33 @@ impl Seasons {
         }
         if total_max.is_some_and(|max| response.total > max) {
             let total = response.total.unsigned_abs();
-            return Err(status::rejected(Rejection::PriceAboveMaximum { total }, 0));
+            return Err(status::refused(Rejection::PriceAboveMaximum { total }));
         }
         Ok(response)
     }
 
+    async fn get_holds(
+        &self,
+        call: &Call,
+        events: &[u64],
+        hold_id: &Bytes,
+    ) -> Vec<Result<pb::GetHoldResponse, Status>> {
+        let reads = events.iter().map(|event_id| {
+            let message = pb::GetHoldRequest { event_id: *event_id, hold_id: hold_id.clone(), name_seats: true };
+            self.sales.get_hold(call.new_request(message)).boxed()
+        });
+        join_all(reads.collect::<Vec<_>>()).await
+    }
+
     /// Refuses holds whose equal indices are different seats. The purchase itself checks everything else.
     pub(super) async fn check_same_labels(&self, call: &Call, events: &[u64], hold_id: &Bytes) -> Result<(), Status> {
-        let read = events.iter().map(|event_id| {
-            self.sales.get_hold(call.new_request(pb::GetHoldRequest {
-                event_id: *event_id,
-                hold_id: hold_id.clone(),
-                name_seats: true,
-            }))
-        });
-        let read = join_all(read.collect::<Vec<_>>()).await;
-        let mut holds = events.iter().zip(read).filter_map(|(id, read)| Some((*id, read.ok()?.into_inner())));
+        let read = self.get_holds(call, events, hold_id).await;
+        let mut holds = events.iter().zip(read).filter_map(|(id, read)| Some((*id, read.ok()?)));
         let Some((_, first)) = holds.next() else {
             return Ok(());
         };
         match holds.find(|(_, hold)| hold.seats == first.seats && hold.names != first.names) {
-            Some((id, _)) => Err(with_event_id(id, status::rejected(Rejection::SeasonSeatsDiffer, 0))),
+            Some((id, _)) => Err(with_event_id(id, status::refused(Rejection::SeasonSeatsDiffer))),
             None => Ok(()),
         }
     }
@@ -178,12 +177,13 @@ impl Seasons {
     /// Releases a hold in several events concurrently, and returns the errors.
     async fn release_in(&self, call: &Call, events: &[u64], hold_id: &Bytes, key: &Bytes) -> Vec<Status> {
         let results = events.iter().map(|event_id| {
-            self.sales.release_hold(call.new_request(pb::ReleaseHoldRequest {
+            let request = call.new_request(pb::ReleaseHoldRequest {
                 event_id: *event_id,
                 idempotency_key: key.clone(),
                 hold_id: hold_id.clone(),
                 ..Default::default()
-            }))
+            });
+            self.sales.release_hold(request).boxed()
         });
         let results = join_all(results.collect::<Vec<_>>()).await;
         let answers = events.iter().zip(results);

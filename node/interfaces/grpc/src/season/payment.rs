@@ -3,13 +3,12 @@
 //! Each event checks its hold again when the money arrives. The check here only spares the buyer a payment that would
 //! be refunded.
 
+use futures::FutureExt as _;
 use onsale_actors::codec::answer::AnswerDetail;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_engine::input::{Checkout, Violations};
 use onsale_proto::channel::v1 as pb;
-use onsale_proto::channel::v1::FailureReason;
-use onsale_proto::channel::v1::payments_service_server::PaymentsService as _;
 use tokio::time::timeout_at;
 use tonic::{Request, Status};
 
@@ -58,7 +57,7 @@ impl Seasons {
 
         let call = Call::new(&request).checking(contact, &payment.provider);
         let result = timeout_at(deadline, self.check_holds(&call, payment, &parts)).await;
-        result.map_err(|_| status::failed(FailureReason::DeadlinePassed, 0))??;
+        result.map_err(|_| status::deadline_passed())??;
         if let Some(checkout) = checkout {
             self.store_checkout(&call, first, &message.other_event_ids, &checkout).await?;
         }
@@ -66,7 +65,7 @@ impl Seasons {
         match result.map_err(|error| with_event_id(first, error))?.detail {
             Some(AnswerDetail::Payment(payment)) => page.open(partners, *payment).await,
             // The payment ended so long ago that the sale no longer stores it.
-            _ => Err(status::rejected(Rejection::UnknownPayment, 0)),
+            _ => Err(status::refused(Rejection::UnknownPayment)),
         }
     }
 
@@ -89,7 +88,7 @@ impl Seasons {
             event_id: payment.event_id,
             order_id: id_or_key(payment.order_id, payment.idempotency_key),
         });
-        match Payments::new(self.port.clone()).get_payment(request).await {
+        match Payments::new(self.port.clone()).get_payment(request).boxed().await {
             Ok(_) => Ok(()),
             Err(error) if is_rejection(&error) => Err(refusal),
             Err(error) => Err(error),
@@ -105,7 +104,7 @@ fn check_prices(prices: &[pb::SeasonPrice], parts: &[(SaleId, i64)]) -> Result<(
     };
     let differs = |(event, total): &&(SaleId, i64)| price_of(*event) != *total;
     match parts.iter().find(differs) {
-        Some((event, _)) => Err(with_event_id(event.0, status::rejected(Rejection::SeasonPriceDiffers, 0))),
+        Some((event, _)) => Err(with_event_id(event.0, status::refused(Rejection::SeasonPriceDiffers))),
         None => Ok(()),
     }
 }

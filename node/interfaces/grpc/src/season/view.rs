@@ -72,7 +72,7 @@ pub(crate) fn refusal_status(season: &pb::GetSeasonResponse) -> Status {
             a,
             b,
         })?;
-        Some(with_event_id(refusal.event_id, status::rejected(reason, 0)))
+        Some(with_event_id(refusal.event_id, status::refused(reason)))
     };
     read().unwrap_or_else(|| status::internal("cannot decode the reason why the season ticket was rejected"))
 }

@@ -4,13 +4,13 @@
 use std::sync::Arc;
 
 use bytes::Bytes;
+use futures::FutureExt as _;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 use onsale_engine::performance::Performance;
 use onsale_engine::profile::Profile;
 use onsale_engine::seat_names::trip_section_name;
 use onsale_engine::wallets::SignError;
-use onsale_proto::channel::v1::tickets_service_server::TicketsService as _;
 use onsale_proto::channel::v1::{
     FailureReason, GetApplePassRequest, GetApplePassResponse, GetGooglePassRequest, GetGooglePassResponse,
     GetTicketsRequest, Ticket,
@@ -24,7 +24,7 @@ use super::{Tickets, run_blocking};
 use crate::{deadline, status};
 
 impl Tickets {
-    pub(super) async fn google_pass(
+    pub async fn get_google_pass(
         &self,
         request: Request<GetGooglePassRequest>,
     ) -> Result<GetGooglePassResponse, Status> {
@@ -63,10 +63,7 @@ impl Tickets {
         .await
     }
 
-    pub(super) async fn apple_pass(
-        &self,
-        request: Request<GetApplePassRequest>,
-    ) -> Result<GetApplePassResponse, Status> {
+    pub async fn get_apple_pass(&self, request: Request<GetApplePassRequest>) -> Result<GetApplePassResponse, Status> {
         let partners = self.port.partners()?;
         let deadline = deadline::for_call(request.metadata(), partners.config.timeout)?;
         let wallets = Arc::clone(&partners.config.wallets);
@@ -103,13 +100,13 @@ impl Tickets {
                     return Err(status::failed(FailureReason::Busy, partners.config.busy_retry_ms));
                 }
                 Ok(Err(SignError::Failed)) => return Err(status::signer_failed()),
-                Err(_) => return Err(status::failed(FailureReason::DeadlinePassed, 0)),
+                Err(_) => return Err(status::deadline_passed()),
             },
         };
         run_blocking(move || {
             let packed = pass.pack(signature.as_deref());
             Ok(GetApplePassResponse {
-                pkpass: packed.map_err(|error| status::internal(&error.to_string()))?.into(),
+                pkpass: packed.map_err(status::internal_error)?.into(),
                 is_signed: signature.is_some(),
                 manifest: Bytes::copy_from_slice(pass.manifest()),
             })
@@ -125,10 +122,10 @@ impl Tickets {
         shows_static_code: bool,
     ) -> Result<(PassContent, Style), Status> {
         let sale = SaleId(request.get_ref().event_id);
-        let ticket = self.get_tickets(request).await?.into_inner().tickets.pop();
-        let ticket = ticket.ok_or_else(|| status::rejected(Rejection::UnknownTicket, 0))?;
+        let ticket = self.get_tickets(request).boxed().await?.tickets.pop();
+        let ticket = ticket.ok_or_else(|| status::refused(Rejection::UnknownTicket))?;
         let router = self.port.router();
-        let mut event = router.event(sale).ok_or_else(|| status::failed(FailureReason::UnknownEvent, 0))?;
+        let mut event = router.event(sale).ok_or_else(status::unknown_event)?;
         let tag = non_empty_or(tag.trim(), "en");
         let mut style = Style {
             language: self.port.partners()?.config.notifier.language(tag),

@@ -48,12 +48,11 @@ impl Rooms {
             Location::Local(replica) => replica,
             Location::Remote(channel) => {
                 let message = pb::GetRoomRequest { event_id: sale.0 };
-                let response = peer::forward(channel, message, reader, deadline).await?;
-                return Ok(response.into_inner());
+                return peer::forward(channel, message, reader, deadline).await;
             }
         };
         let report = reads::await_local(deadline, replica.room()).await?;
-        let view = report.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?.room;
+        let view = report.ok_or_else(|| status::refused(Rejection::NoRoom))?.room;
         let room = reads::await_local(deadline, replica.read_now(overview::read)).await?;
         let flow = self.waits.flow(sale, Instant::now(), view.census.released);
         Ok(pb::GetRoomResponse { room: room.map(|room| overview::with_view(room, &view, flow)) })
@@ -136,13 +135,13 @@ impl Rooms {
         match reads::find_replica(&self.port, reader, sale, consistency, deadline).await? {
             Location::Local(replica) => {
                 if consistency == Consistency::Linearizable && !planted(Bug::PlaceUnproved) {
-                    reads::await_local(deadline, replica.read_barrier()).await?;
+                    reads::prove_leadership(&replica, deadline).await?;
                 }
                 let keys: Vec<_> = visitors.iter().map(|visitor| (*visitor, reader.partner)).collect();
                 // Some visitors are sampled and tracked, to compare their estimated wait with the real one.
                 let sample = self.waits.sample_visitor(sale, Instant::now(), &keys);
                 let places = reads::await_local(deadline, replica.queue_positions(keys)).await?;
-                let places = places.ok_or_else(|| status::rejected(Rejection::NoRoom, 0))?;
+                let places = places.ok_or_else(|| status::refused(Rejection::NoRoom))?;
                 let (now, released) = (Instant::now(), places.room.census.released);
                 let flow = self.waits.flow(sale, now, released);
                 let position = |status| position::place(&places.room, flow, reader.partner, status);
@@ -177,7 +176,7 @@ async fn read_remote(
         linearizable: consistency == Consistency::Linearizable,
     };
     let response = peer::forward(channel, message, reader, deadline).await?;
-    Ok(response.into_inner().places)
+    Ok(response.places)
 }
 
 /// Encodes a visitor's ID for a message.

@@ -2,12 +2,13 @@
 //! the number of streams, and notifies the streams whose position has changed.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use onsale_core::ids::{SaleId, VisitorId};
 use onsale_engine::routing::peer::ReaderIdentity;
 use onsale_proto::channel::v1::Place;
+use onsale_units::lock;
 use tokio::sync::watch;
 use tokio::time::Instant;
 use tonic::Code;
@@ -63,13 +64,13 @@ impl Watchers {
     }
 
     fn lock(&self) -> std::sync::MutexGuard<'_, BTreeMap<Key, Arc<WatchList>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
 impl WatchList {
     fn lock(&self) -> std::sync::MutexGuard<'_, Vec<Watch>> {
-        self.watches.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.watches)
     }
 
     /// Empties the list, and returns the entries whose stream is still open.

@@ -1,6 +1,5 @@
 //! Reads the body, query and headers of a request.
 
-use std::pin::Pin;
 use std::time::Duration;
 
 use actix_web::dev::Payload;
@@ -20,7 +19,7 @@ pub struct Body(pub Bytes);
 
 impl FromRequest for Body {
     type Error = Problem;
-    type Future = Pin<Box<dyn Future<Output = Result<Body, Problem>>>>;
+    type Future = super::Pending<'static, Body>;
 
     fn from_request(request: &HttpRequest, payload: &mut Payload) -> Self::Future {
         let (request, payload) = (request.clone(), payload.take());

@@ -1,9 +1,10 @@
 //! Records each write and each sensitive read in the audit log, without help from the handler.
 //!
 //! An authorized request gets an `Author`, which identifies the caller. Any command that the request proposes carries
-//! the author into its log entry (`onsale_cluster::author`). A request that succeeds without proposing anything gets its own
-//! entry before the response is sent. Requests that are rejected before they reach the log leave no record, because
-//! anyone could otherwise fill it. So that a crash cannot lose such an entry, the node stores it before the work begins.
+//! the author into its log entry (`onsale_cluster::author`). A request that succeeds without proposing anything gets
+//! its own entry before the response is sent. So that a crash cannot lose that entry, the node stores it before the
+//! work begins. Requests that are rejected before they reach the log leave no record, because anyone could otherwise
+//! fill it.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -18,7 +19,7 @@ use onsale_admin::pending_records::PendingRecord;
 use onsale_api::operation::Recording;
 use onsale_api::problem::{Problem, Reason};
 use onsale_api::requests;
-use onsale_auth::role::Right::*;
+use onsale_auth::role::Right::{CheckTickets, ManageOrders, Refund, SellAtCounter};
 use onsale_auth::role::{Right, Role};
 use onsale_cluster::author::{self, Author};
 use onsale_cluster::node::MapFailure;
@@ -95,13 +96,11 @@ pub(super) async fn store_in_advance(call: &HttpCall) -> Result<(), Problem> {
 fn safe_id<'a>(call: &'a HttpCall, name: &str) -> Option<&'a str> {
     let (text, admin) = (call.param(name), &call.app.admin);
     let is_id = match name {
-        "event_id" | "group_id" | "node_id" | "index" | "card_number" | "tag_id" | "place" => {
-            text.parse::<u64>().is_ok()
+        "event_id" | "group_id" | "node_id" | "index" | "card_number" | "tag_id" | "place" | "actor_id"
+        | "partner_id" => text.parse::<u64>().is_ok(),
+        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" | "booking_id" | "customer_id" => {
+            requests::id("id", text).is_ok()
         }
-        "booking_id" => requests::id("id", text).is_ok(),
-        "hold_id" | "order_id" | "debt_id" | "upload_id" | "hall_id" | "till_id" => requests::id("id", text).is_ok(),
-        "customer_id" => requests::id("id", text).is_ok(),
-        "actor_id" | "partner_id" => text.parse::<u64>().is_ok(),
         // A secret looks like any other name, so only existing names count.
         "key_id" => admin.node.has_key(text),
         "destination" => admin.platform.has_destination(text),

@@ -1,23 +1,19 @@
 //! Shows a payment's outcome to a buyer without the shop's cookie. Payment apps return to the phone's default browser,
 //! which may not be the one in which the purchase began.
 
-use std::sync::Arc;
-
 use actix_web::HttpRequest;
 use actix_web::http::StatusCode;
 use onsale_money::payment_outcome::Outcome;
 use onsale_payments::PaymentId;
 
 use super::{REFRESH_S, html_response, pages_for};
-use crate::call::{Response, task_failed};
+use crate::call::Response;
 use crate::state::AppState;
 
 pub(crate) const RELOAD_QUERY: &str = "outcome";
 
 pub async fn show(request: &HttpRequest, app: &AppState, payment: PaymentId, has_left: bool) -> Response {
-    let admin = Arc::clone(&app.admin);
-    let read = async move { admin.money.payment_return(payment).await };
-    let mut found = app.runtime.spawn(read).await.map_err(task_failed)?;
+    let mut found = app.run(|admin| async move { admin.money.payment_return(payment).await }).await?;
     if has_left && found.outcome == Outcome::Awaited {
         found.outcome = Outcome::Cancelled;
     }

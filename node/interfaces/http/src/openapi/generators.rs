@@ -86,7 +86,7 @@ mod tests {
 
     #[test]
     fn published_document_has_only_forms_that_generators_support() {
-        let text = crate::routes::OPENAPI.as_str();
+        let text = crate::openapi::OPENAPI.as_str();
         let document: Value = serde_json::from_str(text).unwrap();
         let schemas = &document["components"]["schemas"];
         assert_eq!(schemas["PlanFile"]["properties"]["plan"], json!({}));

@@ -10,14 +10,14 @@ fn http_reference_lists_every_route() {
     let page = fs::read_to_string(PAGE).unwrap();
     let (introduction, _) = page.split_once(MARKER).expect("has the marker");
     let (mut text, mut tag) = (format!("{introduction}{MARKER}"), "");
-    for (next_tag, route) in onsale_api::operations::all() {
-        if next_tag != tag {
-            tag = next_tag;
+    for (route, docs) in onsale_api::operations::documented() {
+        if docs.tag != tag {
+            tag = docs.tag;
             text += &format!("\n### {tag}\n\n| Route | Permission | Description |\n|---|---|---|\n");
         }
         let right = route.policy.map(|policy| format!("`{}`", policy.right.name()));
         let right = right.as_deref().unwrap_or("No key");
-        text += &format!("| `{} {}` | {right} | {} |\n", route.method, route.path, route.summary);
+        text += &format!("| `{} {}` | {right} | {} |\n", route.method, route.path, docs.summary);
     }
     if std::env::var("DOCS").is_ok_and(|mode| mode == "write") {
         fs::write(PAGE, text).unwrap();

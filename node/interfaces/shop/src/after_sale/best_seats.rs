@@ -96,8 +96,7 @@ impl Search<'_> {
         {
             return None;
         }
-        let stage = map.stage.as_ref();
-        let (x, y) = stage.map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
+        let (x, y) = map.stage.as_ref().map_or((map.width / 2.0, 0.0), |it| (it.x.into(), it.y.into()));
         Some(Rank {
             changed_seats: run.iter().filter(|(_, id)| !(self.is_own)(*id)).count(),
             wheelchair_seats,

@@ -197,7 +197,7 @@ async fn date_confirmation(
                 li {
                     (ui::icon("ticket"))
                     span.grow {
-                        b { (seat_name(cx, event, &plan, trip.as_ref(), (ticket.section, ticket.seat.unwrap_or(0)))) } br;
+                        b { (seat_name(cx, event, &plan, trip.as_ref(), api::SeatRef { section: ticket.section, seat: ticket.seat.unwrap_or(0) })) } br;
                         span.small.muted { (sale.type_name(cx, &price.ticket_type)) }
                     }
                 }
@@ -211,7 +211,8 @@ async fn confirmation(change: &OrderChange<'_>, proposal: &Proposal) -> Result<M
     let (cx, sale) = (change.cx, &change.sale);
     let quote = quote(change, proposal).await?;
     let plan = plan(cx, change.event_id).await?;
-    let name = |seat| seat_name(cx, &sale.event, &plan, proposal.trip.as_ref(), seat);
+    let name =
+        |(section, seat)| seat_name(cx, &sale.event, &plan, proposal.trip.as_ref(), api::SeatRef { section, seat });
     let tickets = html! {
         ul.list { @for seat in proposal.seats.iter().take(proposal.places.len()) { li { (ui::icon("ticket")) b.grow { (name(*seat)) } } } }
     };
@@ -239,7 +240,7 @@ fn quote_form(
     let new_name = cx.t("after.exchange.new");
     let old_name = cx.t("after.exchange.credit");
     let kept_name = cx.t("after.exchange.kept");
-    let (rows, total) = if quote.refund > 0 {
+    let (rows, (label, total)) = if quote.refund > 0 {
         let rows = [(old_name, old_value), (new_name, -new_price), (kept_name, -quote.kept)];
         (rows, (cx.t("after.refund"), quote.refund))
     } else {
@@ -254,7 +255,7 @@ fn quote_form(
             @if quote.due > 0 { (risk) } @else if quote.refund > 0 { (cx.t("after.refund_hint")) }
         }
         (deal::fields(cx, sale, quote.due, quote.refund))
-        (totals(cx, sale, &rows, total))
+        (totals(cx, sale, &rows, label, total))
         button.button.primary.wide id="confirm" {
             @if quote.due > 0 {
                 (ui::icon("lock")) (cx.tf("checkout.pay", &[("total", &change.money(quote.due))]))

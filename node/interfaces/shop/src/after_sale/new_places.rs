@@ -104,8 +104,7 @@ impl NewPlaces {
     }
 
     fn has_wheelchair_place(&self, change: &OrderChange<'_>) -> bool {
-        let places = self.tickets.iter();
-        let mut seats = places.filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
+        let mut seats = self.tickets.iter().filter_map(|place| change.order.ticket(*place)?.seat.as_ref());
         seats.any(|old| {
             let sections = self.plan.map.sections.iter();
             let sections = sections.filter(|section| section.name == old.section);

@@ -148,7 +148,7 @@ async fn form(cx: &Context, sale: &Sale, person: &Person<'_>, own: Option<&api::
                 }
             }
             p { (cx.title(event)) br; (label(cx, sale, &plan, offer)) }
-            (totals(cx, sale, &[], (cx.t("checkout.total"), offer.total)))
+            (totals(cx, sale, &[], cx.t("checkout.total"), offer.total))
             input type="hidden" name="asking" value=(offer.price);
             button.button.primary.wide id="pay" {
                 @if offer.total > 0 {

@@ -73,7 +73,7 @@ fn confirmation(change: &OrderChange<'_>, tickets: &Markup, quote: api::QuoteRet
     ];
     let form = html! {
         (tickets)
-        (totals(cx, &change.sale, &rows, (cx.t("after.refund"), refund)))
+        (totals(cx, &change.sale, &rows, cx.t("after.refund"), refund))
         p.small.muted { (cx.t("after.return.final")) @if refund > 0 { " " (cx.t("after.refund_hint")) } }
         input type="hidden" name="refund" value=(quote.refund);
         button.button.primary.wide id="confirm" {

@@ -78,9 +78,9 @@ async fn offer_form(change: &OrderChange<'_>, place: u32) -> Result<Markup, Erro
 fn confirmation(change: &OrderChange<'_>, place: u32, quote: api::QuoteResaleResponse) -> Markup {
     let cx = change.cx;
     let url = format!("{}?place={place}&price={}", cx.path(), decimal(quote.price, change.sale.offer.decimals));
-    let proceeds = (cx.t("after.resell.proceeds"), quote.refund + quote.profit);
+    let (label, proceeds) = (cx.t("after.resell.proceeds"), quote.refund + quote.profit);
     cx.form(&url, html! {
-        (totals(cx, &change.sale, &[(cx.t("after.resell.buyer_pays"), quote.total)], proceeds))
+        (totals(cx, &change.sale, &[(cx.t("after.resell.buyer_pays"), quote.total)], label, proceeds))
         @if quote.profit > 0 {
             p { (cx.tf("after.resell.profit", &[("refund", &change.money(quote.refund)), ("profit", &change.money(quote.profit))])) }
         } @else if quote.refund > 0 {
@@ -88,7 +88,7 @@ fn confirmation(change: &OrderChange<'_>, place: u32, quote: api::QuoteResaleRes
         }
         (ui::notice(Tone::Info, cx.t("after.resell.hint")))
         input type="hidden" name="refund" value=(quote.refund);
-        input type="hidden" name="proceeds" value=(proceeds.1);
+        input type="hidden" name="proceeds" value=(proceeds);
         input type="hidden" name="asking" value=(quote.price);
         button.button.primary.wide id="confirm" { (cx.tf("after.resell.confirm", &[("amount", &change.money(quote.total))])) }
         a.button.wide href={ (url) "&edit=1" } { (cx.t("after.resell.edit")) }
@@ -102,7 +102,7 @@ async fn withdrawal_form(change: &OrderChange<'_>, place: u32, price: i64) -> Ma
         html! {
             p { (cx.tf("after.resell.offered", &[("amount", &change.money(price))])) }
             @match quote {
-                Ok(quote) => { (totals(cx, &change.sale, &[], (cx.t("after.resell.proceeds"), quote.refund + quote.profit))) }
+                Ok(quote) => { (totals(cx, &change.sale, &[], cx.t("after.resell.proceeds"), quote.refund + quote.profit)) }
                 Err(refusal) => { @if change.error.is_none() { (ui::notice(Tone::Warning, cx.explain(&refusal))) } }
             }
             input type="hidden" name="withdraw" value="1";

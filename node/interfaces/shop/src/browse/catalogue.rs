@@ -46,15 +46,13 @@ pub async fn find(cx: &Context, request: api::SearchEventsRequest) -> Result<Arc
 
 /// Returns the listings' name for a facet in the page's language.
 pub(crate) fn facet_name<'a>(cx: &Context, facet: &'a api::Facet) -> &'a str {
-    let mut names = facet.names.iter();
-    let local = names.find(|name| cx.language().matches(&name.language));
+    let local = facet.names.iter().find(|name| cx.language().matches(&name.language));
     local.map_or(&facet.value, |local| &local.name)
 }
 
 /// Translates the common kinds of events.
 pub(crate) fn kind_name(cx: &Context, kind: &str) -> String {
-    let translation = cx.text(&format!("browse.kinds.{}", kind.to_lowercase()));
-    translation.map_or_else(|| offer::humanize(kind), str::to_owned)
+    cx.text(&format!("browse.kinds.{}", kind.to_lowercase())).map_or_else(|| offer::humanize(kind), str::to_owned)
 }
 
 /// Returns the path of a search. Empty parameters are left out.

@@ -78,8 +78,7 @@ fn localized_media<'a>(cx: &Context, event: &'a api::Event) -> Vec<&'a api::Even
 
 /// Renders the first uploaded picture, or else artwork. A blurred copy fills the space beside an upright poster.
 pub(crate) fn cover(cx: &Context, event: &api::Event, loading: &str) -> Markup {
-    let mut media = localized_media(cx, event).into_iter();
-    let Some(first) = media.find(|medium| !medium.upload_id.is_empty()) else {
+    let Some(first) = localized_media(cx, event).into_iter().find(|medium| !medium.upload_id.is_empty()) else {
         return ui::poster(event, None);
     };
     let path = picture_path(event.event_id, &first.upload_id);

@@ -234,15 +234,13 @@ fn active_filters(cx: &Context, facets: &api::SearchEventsResponse, query: &Quer
         let day = read_day(value).map(|day| cx.day(day)).unwrap_or_default();
         match name {
             "kind" => {
-                let mut kinds = facets.kinds.iter();
-                let facet = kinds.find(|kind| kind.value.eq_ignore_ascii_case(value));
+                let facet = facets.kinds.iter().find(|kind| kind.value.eq_ignore_ascii_case(value));
                 kind_name(cx, facet.map_or(value, |facet| facet_name(cx, facet)))
             }
             "from" => cx.tf("browse.search.from_day", &[("day", &day)]),
             "to" => cx.tf("browse.search.to_day", &[("day", &day)]),
             "price" => {
-                let mut currencies = facets.currencies.iter();
-                let currency = currencies.find(|it| it.value == query.request.currency);
+                let currency = facets.currencies.iter().find(|it| it.value == query.request.currency);
                 let price = currency.zip(query.request.price_most).map_or_else(
                     || value.to_owned(),
                     |(currency, max)| cx.money(max, &currency.value, currency.decimals),

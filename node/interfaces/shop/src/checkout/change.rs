@@ -97,8 +97,7 @@ fn request(
 
 /// Returns whether the basket would give up its last wheelchair place, but keep a companion seat.
 fn strands_companion(held: &HeldBasket, wanted: &[Ticket]) -> bool {
-    let tickets = held.hold.tickets.iter();
-    let mut before = tickets.filter_map(|it| held.seat(it.section, it.seat));
+    let mut before = held.hold.tickets.iter().filter_map(|it| held.seat(it.section, it.seat));
     let seat_of = |ticket: &Ticket| held.seat(ticket.section, ticket.seat);
     let after = || wanted.iter().filter_map(seat_of);
     before.any(|seat| seat.accessible) && !after().any(|seat| seat.accessible) && after().any(|seat| seat.companion)
@@ -224,8 +223,7 @@ pub(crate) fn new_choice_url(cx: &Context, basket: &Basket) -> String {
     }
     let picker = if basket.id.is_season() {
         for ticket in &basket.tickets {
-            let tickets = basket.tickets.iter();
-            let same_type = tickets.filter(|it| it.ticket_type == ticket.ticket_type);
+            let same_type = basket.tickets.iter().filter(|it| it.ticket_type == ticket.ticket_type);
             let quantity = same_type.count().to_string();
             query.insert(format!("n.{}", ticket.ticket_type), quantity);
         }

@@ -137,7 +137,7 @@ impl Form<'_> {
     }
 
     fn tickets(&self) -> Markup {
-        let (cx, basket, held) = (self.cx, self.basket, self.held);
+        let Form { cx, basket, held, .. } = *self;
         let (count, can_change) = (basket.tickets.len() as u32, !basket.id.is_season());
         let max = basket.tickets_max.unwrap_or(TICKETS_MAX).min(held.sale.tickets_max());
         html! {
@@ -183,7 +183,7 @@ impl Form<'_> {
     }
 
     fn ticket(&self, at: usize, can_change: bool) -> Markup {
-        let (cx, basket, held) = (self.cx, self.basket, self.held);
+        let Form { cx, basket, held, .. } = *self;
         let ticket = &held.hold.tickets[at];
         let current = basket.tickets[at].ticket_type.as_str();
         let seat = seat_name(cx, held, ticket);
@@ -218,13 +218,11 @@ impl Form<'_> {
         let offer = self.held.sale.offer.categories.get(category);
         let public = offer.into_iter().flat_map(|it| &it.prices);
         let mut types: Vec<&str> = public.map(|it| it.ticket_type.as_str()).collect();
-        let lists = self.held.price_list.iter();
-        let categories = lists.filter_map(|list| list.categories.get(category));
+        let categories = self.held.price_list.iter().filter_map(|list| list.categories.get(category));
         let listed = categories.flat_map(|it| &it.prices);
         // A type is unlocked if a code that is not applied yet names it, or if a ticket already has it.
         let unlocked = listed.map(|it| it.ticket_type.as_str()).filter(|id| {
-            let mut unused_codes = price.unused_codes.iter();
-            unused_codes.any(|code| code.name.eq_ignore_ascii_case(id))
+            price.unused_codes.iter().any(|code| code.name.eq_ignore_ascii_case(id))
                 || price.tickets.iter().any(|ticket| ticket.ticket_type == *id)
         });
         for id in unlocked.chain([current]) {
@@ -245,7 +243,7 @@ impl Form<'_> {
     }
 
     fn codes(&self) -> Markup {
-        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let Form { cx, basket, held, problems, .. } = *self;
         let entry = |code: &str, effect: &str, button: &str| {
             html! {
                 li {
@@ -296,8 +294,7 @@ impl Form<'_> {
         let Some(unused) = unused_codes.iter().find(|it| it.code == code) else {
             return cx.t("checkout.code_applied").into();
         };
-        let tickets = self.held.hold.tickets.iter();
-        let mut types = tickets.flat_map(|ticket| self.types(ticket.category as usize, ""));
+        let mut types = self.held.hold.tickets.iter().flat_map(|ticket| self.types(ticket.category as usize, ""));
         let is_offered = types.any(|id| id.eq_ignore_ascii_case(&unused.name));
         match unused.reason() {
             Incomplete if is_offered && self.restricted_type(&unused.name).is_some() => {
@@ -312,7 +309,7 @@ impl Form<'_> {
     }
 
     fn contact(&self, opt_in: &Markup) -> Markup {
-        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let Form { cx, basket, held, problems, .. } = *self;
         let details = &basket.details;
         let hint =
             if held.sale.offer.sends_email { cx.t("checkout.email_hint") } else { cx.t("checkout.contact_hint") };
@@ -351,9 +348,8 @@ impl Form<'_> {
     }
 
     fn holders(&self) -> Markup {
-        let (cx, basket, held) = (self.cx, self.basket, self.held);
-        let tickets = held.hold.tickets.iter().enumerate();
-        let admissions = tickets.filter(|(_, ticket)| !ticket.is_add_on);
+        let Form { cx, basket, held, .. } = *self;
+        let admissions = held.hold.tickets.iter().enumerate().filter(|(_, ticket)| !ticket.is_add_on);
         let fields = html! {
             @for (nth, (at, ticket)) in admissions.enumerate() { (self.holder(at, nth, &seat_name(cx, held, ticket))) }
             (self.privacy_note(held.sale.offer.holder_use.as_ref()))
@@ -380,7 +376,7 @@ impl Form<'_> {
 
     /// Returns the fields for the ticket at `at`, which is the `nth` that is not an add-on.
     fn holder(&self, at: usize, nth: usize, seat: &str) -> Markup {
-        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let Form { cx, basket, held, problems, .. } = *self;
         let name = basket.field(&format!("holder{at}"));
         let document = basket.field(&format!("document{at}"));
         let typed = basket.details.holder(at);
@@ -409,7 +405,7 @@ impl Form<'_> {
     }
 
     fn delivery(&self) -> Markup {
-        let (cx, basket, held, problems) = (self.cx, self.basket, self.held, self.problems);
+        let Form { cx, basket, held, problems, .. } = *self;
         let (offer, hold) = (&held.sale.offer, &held.hold);
         let [delivery, title, address] = ["delivery", "delivery-title", "address"].map(|it| basket.field(it));
         let by_post = self.posted(&delivery).map_or(hold.by_post, |method| method == "post");
@@ -451,7 +447,7 @@ impl Form<'_> {
     }
 
     fn providers(&self) -> Markup {
-        let (cx, basket, held) = (self.cx, self.basket, self.held);
+        let Form { cx, basket, held, .. } = *self;
         let providers = &held.providers(basket);
         let is_reduced =
             !basket.others.is_empty() && held.parts().any(|it| it.sale.offer.providers.len() > providers.len());
@@ -488,7 +484,7 @@ impl Form<'_> {
     }
 
     fn summary(&self, terms: &Markup, blocker: Option<String>) -> Markup {
-        let (cx, basket, held) = (self.cx, self.basket, self.held);
+        let Form { cx, basket, held, .. } = *self;
         let legal = |page: &str| cx.url(format!("/legal/{page}?event={}", basket.id.event_id));
         html! {
             h2 id="summary-title" { (cx.t("checkout.summary")) }

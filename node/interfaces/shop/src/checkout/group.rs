@@ -15,10 +15,7 @@ pub(crate) async fn condition_notice(cx: &Context, held: &HeldBasket) -> Markup 
     let inventory = cx.inventory(held.sale.event.event_id, max_age_s).await.ok();
     let terms = inventory.and_then(|it| it.groups.clone());
     let terms = terms.unwrap_or_default();
-    let is_chosen = |id: &String| {
-        let mut tickets = held.price.tickets.iter();
-        tickets.any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id))
-    };
+    let is_chosen = |id: &String| held.price.tickets.iter().any(|ticket| ticket.ticket_type.eq_ignore_ascii_case(id));
     html! {
         @if terms.ticket_types.iter().any(is_chosen) {
             (ui::notice(Tone::Info, cx.tf("checkout.group.condition", &[("n", &terms.buyers)])))

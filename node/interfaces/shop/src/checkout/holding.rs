@@ -10,12 +10,11 @@ use super::earlier::{self, earlier_basket, from_cookie, is_being_paid, replace_c
 use super::limits::{self, UnpaidHolds};
 use super::overview::{Overview, is_ordered};
 use super::state::{self, is_hold_gone};
-use crate::buyer_key;
 use crate::metrics::{Outcome, Step};
-use crate::offer;
 use crate::plan::plan;
 use crate::prelude::*;
 use crate::queue::{Gate, gate};
+use crate::{buyer_key, members, offer};
 
 /// The member class to which a price list gives its season discount.
 const SEASON_MEMBER: &str = "season";
@@ -150,8 +149,7 @@ pub async fn create(cx: &Context, selection: Selection, mut basket: Basket) -> R
         return Ok(Placed::Held(Box::new(Basket { id, ..basket }), ""));
     }
     // That hold has been paid for, or has expired.
-    let mut orders = crate::orders::recent_orders(cx).into_iter();
-    let order = orders.find(|it| it.event_id == event_id);
+    let order = crate::orders::recent_orders(cx).into_iter().find(|it| it.event_id == event_id);
     let path = order.map_or("/basket".into(), |it| it.path(cx) + "?done=paid");
     Ok(Placed::Elsewhere(cx.url(path)))
 }
@@ -226,7 +224,7 @@ async fn create_with_key(
         } else {
             basket.id = id;
             unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
-            crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
+            members::attach(cx, &sale, basket.id.hold_id()).await?;
             // The change uses the form's idempotency key, so resubmitting the form later cannot place a second hold.
             let change = api::ChangeHoldRequest {
                 idempotency_key: request.idempotency_key,
@@ -246,10 +244,10 @@ async fn create_with_key(
     // Place a new hold.
     unpaid.reserve(cx, &basket.id, Some(basket.browser), tickets).await?;
     if !basket.id.is_season() {
-        crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
+        members::attach(cx, &sale, basket.id.hold_id()).await?;
     } else if renewal_code.is_empty() {
         let event_ids = [&[event_id][..], &basket.id.other_event_ids].concat();
-        Box::pin(crate::members::attach_to_season(cx, &event_ids, basket.id.hold_id())).await?;
+        Box::pin(members::attach_to_season(cx, &event_ids, basket.id.hold_id())).await?;
     }
     let placed = if basket.id.is_season() {
         let other_event_ids = basket.id.other_event_ids.clone();
@@ -347,7 +345,7 @@ async fn add(cx: &Context, selection: Selection) -> Result<String, Error> {
     basket.update_from(&hold);
     let mut change = basket.change_request(cx, hold.by_post);
     let sale = offer::load(cx, selection.event_id).await?;
-    crate::members::attach(cx, &sale, basket.id.hold_id()).await?;
+    members::attach(cx, &sale, basket.id.hold_id()).await?;
     change.lines.extend(selection.lines);
     let is_new = |code: &String| !hold.codes.contains(&code.to_uppercase());
     let new_codes = selection.codes.into_iter().filter(is_new);

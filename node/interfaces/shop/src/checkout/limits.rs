@@ -4,9 +4,10 @@
 //! instance remembers the holds that it placed, and asks the engine about them when a client reaches the limit.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use futures::future::join_all;
+use onsale_units::lock;
 use tokio::sync::OwnedMutexGuard;
 
 use super::basket::{Basket, BasketId};
@@ -57,7 +58,7 @@ impl UnpaidHolds {
         let key = (client, event_id);
         let recent = cx.state::<Recent>();
         let entries = {
-            let (new, old) = &mut *recent.0.lock().unwrap_or_else(PoisonError::into_inner);
+            let (new, old) = &mut *lock(&recent.0);
             if new.len() >= CLIENTS_MAX {
                 *old = std::mem::take(new);
             }

@@ -305,8 +305,7 @@ pub(crate) async fn voucher_quote(
 
 /// Returns whether a hold waits for a bank transfer or a debit.
 pub fn is_pending(hold: &api::GetHoldResponse) -> bool {
-    let open = hold.open_payment.as_ref();
-    open.is_some_and(|payment| payment.state() == api::PaymentState::Processing)
+    hold.open_payment.as_ref().is_some_and(|payment| payment.state() == api::PaymentState::Processing)
 }
 
 pub(crate) fn is_hold_gone(refusal: &Refusal) -> bool {

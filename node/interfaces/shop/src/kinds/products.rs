@@ -336,8 +336,7 @@ pub(crate) fn explain_shortage(cx: &Context, products: &[Product], error: Error)
 /// Returns the total of the posted steppers at the prices that the form showed, if it showed all of them.
 pub(crate) fn shown_total(cx: &Context) -> Option<i64> {
     let (mut total, mut order_fees) = (0_i64, 0);
-    let fields = cx.fields().iter();
-    for (field, _) in fields.filter(|(field, _)| field.starts_with("n.")) {
+    for (field, _) in cx.fields().iter().filter(|(field, _)| field.starts_with("n.")) {
         let count = count(cx, field).ok()?;
         if count > 0 {
             let (price, fees) = cx.value(&format!("shown.{field}")).split_once(':')?;

@@ -92,8 +92,7 @@ struct Choice {
 
 /// Returns each ticket type's name, form field and default count: one ticket of the first type.
 fn types(picker: &PickerRequest) -> Vec<(&str, String, u32)> {
-    let offers = picker.sale.offer.ticket_types.iter();
-    let types = offers.map(|offer| offer.ticket_type.as_str());
+    let types = picker.sale.offer.ticket_types.iter().map(|offer| offer.ticket_type.as_str());
     types.enumerate().map(|(at, name)| (name, format!("n.{name}"), u32::from(at == 0))).collect()
 }
 
@@ -193,8 +192,7 @@ async fn priced_choices(
     let suggested = suggest_seats(picker, dates, party_size(party)).await;
     let mut choices = Vec::new();
     for choice in suggested.unwrap_or_else(|| best_available(picker, party_size(party))) {
-        let category = picker.sale.offer.categories.get(choice.category as usize);
-        if category.is_some_and(|it| it.add_on) {
+        if picker.sale.offer.categories.get(choice.category as usize).is_some_and(|it| it.add_on) {
             continue;
         }
         let total = match total(picker, &dates.ids(), party, &choice).await {
@@ -271,8 +269,7 @@ fn posted_line(picker: &PickerRequest, quantity: u32) -> Option<Line> {
         }));
     }
     let section: u32 = section.parse().ok()?;
-    let categories = picker.sale.offer.categories.iter();
-    let mut parts = categories.flat_map(|category| &category.sections);
+    let mut parts = picker.sale.offer.categories.iter().flat_map(|category| &category.sections);
     if !parts.find(|part| part.section == section)?.has_seats {
         return Some(Line::GeneralAdmission(api::GeneralAdmission { section, quantity }));
     }

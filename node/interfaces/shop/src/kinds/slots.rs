@@ -17,8 +17,7 @@ type Days = BTreeMap<Date, BTreeMap<u64, u32>>;
 pub(crate) fn calendar(visit: &PickerRequest, inventory: &api::GetInventoryResponse) -> (Markup, Option<u64>) {
     let (cx, now_ms) = (&visit.cx, confirmed_ms());
     let mut days = Days::new();
-    let sections = inventory.sections.iter();
-    for slot in sections.filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms) {
+    for slot in inventory.sections.iter().filter(|slot| slot.starts_ms > 0 && slot.sold_until_ms > now_ms) {
         let date = zoned(slot.starts_ms as i64, visit.zone()).date();
         let day = days.entry(date).or_default();
         *day.entry(slot.starts_ms).or_default() += slot.tickets;

@@ -110,8 +110,7 @@ fn photos(form: &Form<'_>, map: &api::SeatMap) -> Value {
     let media = listing.iter().flat_map(|listing| &listing.media);
     let photo = |medium: &api::EventMedium| {
         let caption = medium.caption.trim().to_lowercase();
-        let mut sections = map.sections.iter();
-        let section = sections.position(|section| section.name.to_lowercase() == caption)?;
+        let section = map.sections.iter().position(|section| section.name.to_lowercase() == caption)?;
         let path = offer::picture_path(form.picker.event_id, &medium.upload_id);
         Some(json!([section, path]))
     };

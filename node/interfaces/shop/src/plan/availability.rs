@@ -2,7 +2,9 @@
 //! view it.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
+
+use onsale_units::lock;
 
 use crate::prelude::*;
 
@@ -22,7 +24,7 @@ struct Watches(Mutex<HashMap<u64, Option<Availability>>>);
 
 impl Watches {
     fn lock(&self) -> MutexGuard<'_, HashMap<u64, Option<Availability>>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
@@ -69,7 +71,15 @@ impl Availability {
         byte.is_some_and(|byte| byte & (1 << (seat % 8)) != 0)
     }
 
-    pub fn set(&mut self, api::SeatRef { section, seat }: api::SeatRef, is_available: bool) {
+    pub fn insert(&mut self, seat: api::SeatRef) {
+        self.set(seat, true);
+    }
+
+    pub fn remove(&mut self, seat: api::SeatRef) {
+        self.set(seat, false);
+    }
+
+    fn set(&mut self, api::SeatRef { section, seat }: api::SeatRef, is_available: bool) {
         let bits = self.0.get_mut(section as usize);
         if let Some(byte) = bits.and_then(|bits| bits.get_mut(seat as usize / 8)) {
             *byte = (*byte & !(1 << (seat % 8))) | (u8::from(is_available) << (seat % 8));

@@ -4,8 +4,9 @@
 //! An `api::Place` is a visitor's status and position.
 
 use std::collections::HashMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
+use onsale_units::lock;
 use tokio::sync::oneshot;
 use tokio::time::{Instant, sleep, sleep_until, timeout};
 
@@ -38,7 +39,7 @@ impl<Q, A> Default for Queues<Q, A> {
 impl<Q, A> Queues<Q, A> {
     /// Queues a job. Returns whether the queue is new, in which case the caller must spawn the task that drains it.
     fn push(&self, key: Key, job: Job<Q, A>) -> Result<bool, Refusal> {
-        let mut queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut queues = lock(&self.0);
         let is_first = !queues.contains_key(&key);
         let queue = queues.entry(key).or_default();
         if queue.len() >= WAITING_MAX {
@@ -49,7 +50,7 @@ impl<Q, A> Queues<Q, A> {
     }
 
     fn waiting(&self, key: Key) -> usize {
-        let queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let queues = lock(&self.0);
         queues.get(&key).map_or(0, Vec::len)
     }
 
@@ -67,7 +68,7 @@ impl<Q, A> Queues<Q, A> {
 
     /// Returns the next batch, or `None` if the task has to end.
     fn take(&self, key: Key) -> Option<Vec<Job<Q, A>>> {
-        let mut queues = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut queues = lock(&self.0);
         let queue = queues.get_mut(&key)?;
         queue.retain(|(_, reply)| !reply.is_closed());
         if queue.is_empty() {

@@ -112,8 +112,7 @@ async fn parts(cx: &Context, sale: &Sale, choice: &Choice) -> Result<Vec<Part>, 
 async fn ticket_type(cx: &Context, sale: &Sale, category: Option<u32>) -> Result<Option<String>, Error> {
     let (event_id, offer) = (sale.event.event_id, &sale.offer);
     let index = category.unwrap_or(0) as usize;
-    let offered = offer.categories.get(index);
-    if let Some(price) = offered.and_then(|category| category.prices.first()) {
+    if let Some(price) = offer.categories.get(index).and_then(|category| category.prices.first()) {
         return Ok(Some(price.ticket_type.clone()));
     }
     if !offer.takes_codes {

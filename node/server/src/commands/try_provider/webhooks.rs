@@ -1,7 +1,7 @@
 //! Observes a provider's webhooks: by receiving them in place of a node, or in the metrics of running nodes.
 
 use std::net::TcpListener;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use actix_web::http::StatusCode;
@@ -12,6 +12,7 @@ use onsale_engine::providers::LiveAccount;
 use onsale_payments::PaymentId;
 use onsale_payments::account::wire::Message;
 use onsale_payments::account::{Failure, WebhookEvent};
+use onsale_units::lock;
 
 use super::Args;
 use crate::config::Config;
@@ -110,7 +111,7 @@ impl Receiver {
 
 impl Inbox {
     fn state(&self) -> MutexGuard<'_, InboxState> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 

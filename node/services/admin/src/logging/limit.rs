@@ -4,11 +4,12 @@
 //! and reported periodically.
 
 use std::collections::HashMap;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_engine::throttle::Throttle;
 use onsale_engine::trace::LOG_TARGET;
+use onsale_units::lock;
 use tokio::time::{Instant, MissedTickBehavior};
 use tracing::callsite::Identifier;
 use tracing::{Event, Metadata, Subscriber};
@@ -65,7 +66,7 @@ impl<S: Subscriber> Layer<S> for Limit {
 
 impl CallSites {
     fn lock(&self) -> MutexGuard<'_, HashMap<Identifier, CallSite>> {
-        self.sites.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.sites)
     }
 
     fn take_dropped(&self) -> Vec<(&'static Metadata<'static>, u64)> {

@@ -11,11 +11,11 @@ use futures::FutureExt as _;
 use onsale_api::call::Answer;
 use onsale_cluster::author;
 use onsale_cluster::node::MapFailure;
-use onsale_delivery::lock::lock;
 use onsale_log::v1::change_owner_emails::Step;
 use onsale_log::v1::map_change::Change;
 use onsale_log::v1::{ChangeOwnerEmails, OwnerEmail, OwnerEmails};
 use onsale_map::{Map, ROOT_GROUP};
+use onsale_units::lock;
 use tokio::task::JoinHandle;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 

@@ -8,6 +8,7 @@ use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_api::call::Answer;
 use onsale_api::problem::Problem;
+use onsale_api::sets::set_of;
 use onsale_core::ids::{PartnerId, SaleId};
 use onsale_core::orders::payments::BankAccount;
 use onsale_core::rejection::Phase;
@@ -91,7 +92,7 @@ fn describe_share(share: Share, name: Option<&str>, currency: Option<&onsale_pri
 fn supplied(policy: &Policy, partner: PartnerId) -> BTreeMap<u16, u64> {
     let mut shares = BTreeMap::new();
     for supplier in policy.suppliers.iter().filter(|it| it.partner == partner) {
-        for section in BTreeSet::from_iter(supplier.sections.iter().copied()) {
+        for section in set_of(supplier.sections.iter().copied()) {
             *shares.entry(section).or_insert(0) += u64::from(supplier.share_ppm);
         }
     }
@@ -151,24 +152,28 @@ impl LocalNode {
     }
 
     /// Refuses early what setting this policy would refuse, so that a request of several steps changes nothing.
-    pub async fn check_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
-        if let Err(problem) = self.require_owner()
-            && self.policy_destination(event_id, policy, None).boxed().await?.is_guarded()
-        {
-            return Err(problem.into());
-        }
-        Ok(())
+    pub fn check_destinations<'a>(&'a self, event_id: u64, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            if let Err(problem) = self.require_owner()
+                && self.policy_destination(event_id, policy, None).boxed().await?.is_guarded()
+            {
+                return Err(problem.into());
+            }
+            Ok(())
+        })
     }
 
     /// Does the same for a new event that will get the policy of this one.
-    pub async fn check_copied_destinations(&self, event_id: u64, policy: &Policy) -> Answer<()> {
-        let organiser = self.event_entry(event_id)?.organiser;
-        if let Err(problem) = self.require_owner()
-            && !self.is_in_use(&organiser, Payees::of(policy), None).boxed().await?
-        {
-            return Err(problem.into());
-        }
-        Ok(())
+    pub fn check_copied_destinations<'a>(&'a self, event_id: u64, policy: &'a Policy) -> BoxFuture<'a, Answer<()>> {
+        Box::pin(async move {
+            let organiser = self.event_entry(event_id)?.organiser;
+            if let Err(problem) = self.require_owner()
+                && !self.is_in_use(&organiser, Payees::of(policy), None).boxed().await?
+            {
+                return Err(problem.into());
+            }
+            Ok(())
+        })
     }
 
     async fn holder_destination(&self, event_id: u64, new: &Holding) -> Answer<DestinationChange> {

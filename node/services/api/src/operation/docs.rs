@@ -1,4 +1,4 @@
-//! What the OpenAPI document says about an operation's query, body and responses.
+//! What the OpenAPI document says about an operation.
 
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 
@@ -11,6 +11,8 @@ pub type SchemaFn = fn(&mut SchemaGenerator) -> Schema;
 
 #[derive(Default)]
 pub struct Docs {
+    pub tag: &'static str,
+    pub summary: &'static str,
     /// The struct whose fields are the query parameters.
     pub query: Option<SchemaFn>,
     /// The request bodies by media type. A body without a schema is a file.
@@ -22,6 +24,10 @@ pub struct Docs {
 }
 
 impl Docs {
+    pub(crate) fn new(tag: &'static str, summary: &'static str) -> Docs {
+        Docs { tag, summary: summary.trim(), ..Docs::default() }
+    }
+
     pub(crate) fn with(self, change: fn(Docs) -> Docs) -> Docs {
         change(self)
     }

@@ -140,7 +140,7 @@ mod tests {
     fn prices_are_proposed_and_decided_without_the_root_group() {
         let recording = |suffix| {
             let path = format!("/v1/events/{{event_id}}/{suffix}");
-            let (_, post) = crate::operations::all().find(|(_, it)| it.method == "POST" && it.path == path).unwrap();
+            let post = crate::operations::all().find(|it| it.method == "POST" && it.path == path).unwrap();
             post.policy.unwrap().recording_of("POST")
         };
         assert_eq!(recording("price-proposals"), Recording::Quiet);

@@ -7,6 +7,7 @@ use onsale_proto::channel::v1::{Category, SeatMap, Section};
 use onsale_units::text::same_in_order;
 use serde_json::{Value, json};
 
+use crate::sets::set_of;
 use crate::terms::Saved;
 use crate::terms::rewrite::rewrite;
 use crate::terms::values::Notation;
@@ -219,7 +220,7 @@ fn notation(saved: &Saved) -> Notation<'_> {
     let categories = saved.map.categories.iter().map(|it| it.name.clone());
     let mut sections = onsale_plan::revision::section_names(&saved.map);
     let slots = saved.map.sections.iter().filter_map(|it| it.slot.as_ref());
-    let products = std::collections::BTreeSet::from_iter(slots.map(|slot| &slot.product));
+    let products = set_of(slots.map(|slot| &slot.product));
     sections.extend(products.into_iter().cloned());
     Notation::new(&saved.zone, categories.collect(), sections)
 }

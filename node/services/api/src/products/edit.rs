@@ -1,9 +1,10 @@
 //! Applies edits of products to an event's plan, price list and policy, or builds those of a new event.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use onsale_core::ids::IdempotencyKey;
 use onsale_core::venue::SEATS_MAX;
+use onsale_map::CollectMap as _;
 use onsale_proto::channel::v1::{SeatMap, Section};
 use onsale_units::text::same_in_order;
 use onsale_units::{Message, message};
@@ -17,6 +18,7 @@ use super::{EntryLimit, Kind, Product, hours, line};
 use crate::call::NewEvent;
 use crate::problem::{Problem, Reason};
 use crate::requests::CreateEvent;
+use crate::sets::set_of;
 use crate::terms::Saved;
 use crate::time_zone::Zone;
 use crate::timestamp;
@@ -143,7 +145,7 @@ impl EventFromProducts {
             dedupe: false,
             stage: None,
         };
-        Ok((request.into_event(key, &plan, false)?, edited))
+        Ok((request.into_event(key, &plan)?, edited))
     }
 }
 
@@ -225,7 +227,7 @@ impl ProductEdits {
 
     /// Pairs each edit with its product. Passes that follow their days get a step too, because those may change.
     fn steps<'a>(&self, before: &'a [Product], version: u32) -> Result<Vec<Step<'a>>, Problem> {
-        let mut unedited = BTreeMap::from_iter(before.iter().map(|it| (it.id, it)));
+        let mut unedited = before.iter().map(|it| (it.id, it)).collect_map();
         let mut steps = Vec::new();
         for edit in &self.products {
             // Outdated edits are refused unless they change nothing, as when a retry finds the product that it added.
@@ -308,7 +310,7 @@ impl<'a> Step<'a> {
             }
             let sections = draft.map.sections.iter().enumerate();
             let others = sections.filter(|(at, it)| !it.retired && members.binary_search(at).is_err());
-            let names = BTreeSet::from_iter(others.map(|(_, it)| product_name(it)));
+            let names = set_of(others.map(|(_, it)| product_name(it)));
             if names.iter().any(|other| same_in_order(other, name)) {
                 return invalid(message!("products.twice", name));
             }
@@ -418,12 +420,12 @@ impl<'a> Step<'a> {
             if self.kind != Kind::Pass && self.old.is_some() && draft.periods_of(name).len() > 1 {
                 return invalid(message!("products.rules", name));
             }
-            validity.periods = Some(BTreeSet::from([draft.read_period(name, texts)?]));
+            validity.periods = Some(set_of([draft.read_period(name, texts)?]));
         }
         if self.kind == Kind::Pass && follows_days {
             let own = items(&draft.policy["pass"]).filter(|row| strings(&row["section"]).eq([name]));
             let days = own.flat_map(|row| strings(&row["includes"]));
-            let periods = BTreeSet::from_iter(days.flat_map(|day| draft.periods_of(day)));
+            let periods = set_of(days.flat_map(|day| draft.periods_of(day)));
             validity.periods = Some(periods).filter(|it| !it.is_empty());
         }
         validity.periods.take_if(|it| *it == draft.periods_of(name));
@@ -490,7 +492,7 @@ fn find_name(map: &SeatMap, typed: &str) -> Result<String, Problem> {
     if live().any(|it| it.name == typed) {
         return Ok(typed.to_owned());
     }
-    let names = Vec::from_iter(BTreeSet::from_iter(live().map(product_name)));
+    let names = Vec::from_iter(set_of(live().map(product_name)));
     match onsale_units::text::find(&names, typed) {
         Some(at) => Ok(names[at].to_owned()),
         None => invalid(message!("products.missing", typed)),

@@ -5,11 +5,13 @@
 
 use std::collections::BTreeSet;
 
+use onsale_units::message;
 use serde_json::{Value, json};
 
 use super::EntryLimit;
 use super::draft::{Draft, as_list, items, remove_key, strings};
 use crate::problem::Problem;
+use crate::sets::set_of;
 use crate::terms::values::local_text;
 
 const HOUR_MS: i64 = 3_600_000;
@@ -38,7 +40,7 @@ impl Draft {
         let times = texts.map(|text| self.zone.parse_time(text));
         let is_invalid = |at: usize| times[at].is_none() && !texts[at].is_empty();
         if is_invalid(0) || is_invalid(1) || times[1].is_some() && times[1] <= times[0] {
-            return Err(Problem::bad_request(onsale_units::message!("products.period", name)));
+            return Err(Problem::bad_request(message!("products.period", name)));
         }
         Ok(times.map(|it| it.map(|at_ms| local_text(&self.zone, at_ms)).unwrap_or_default()))
     }
@@ -60,8 +62,8 @@ impl Draft {
         if let Some(periods) = &validity.periods
             && *periods != self.periods_of(name)
         {
-            rules = in_periods(&rules, periods)
-                .ok_or_else(|| Problem::bad_request(onsale_units::message!("products.rules", name)))?;
+            rules =
+                in_periods(&rules, periods).ok_or_else(|| Problem::bad_request(message!("products.rules", name)))?;
         }
         if rules == old {
             return Ok(());
@@ -109,7 +111,7 @@ impl Draft {
         let current = current.and_then(|hour| hour.parse().ok()).unwrap_or(0);
         let mut hours = [current].into_iter().chain(MORNING_HOUR..24).chain(0..MORNING_HOUR);
         let hour = hours.find(suits);
-        let hour = hour.ok_or_else(|| Problem::bad_request(onsale_units::message!("products.days", name)))?;
+        let hour = hour.ok_or_else(|| Problem::bad_request(message!("products.days", name)))?;
         if hour != current {
             self.policy["day_begins_at_hour"] = json!(hour.to_string());
         }
@@ -143,9 +145,9 @@ impl Draft {
             rows.push(json!({}));
         }
         for row in rows.iter_mut().filter(|row| row["sections"].is_null()) {
-            let mut seen = BTreeSet::from([""]);
+            let mut seen = set_of([""]);
             if let Some(name) = names.iter().find(|name| !seen.insert(name.as_str())) {
-                return Err(Problem::bad_request(onsale_units::message!("products.ambiguous", name)));
+                return Err(Problem::bad_request(message!("products.ambiguous", name)));
             }
             row["sections"] = json!(names);
         }

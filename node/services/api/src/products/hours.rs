@@ -104,7 +104,7 @@ pub(super) fn apply(
         let mut wanted = hours.starts(first, last)?;
         if hours.replace {
             let period = existing.range(first.to_datetime(Time::MIN)..=last.to_datetime(Time::MAX));
-            hours.keep_exceptions(&mut wanted, (first, last), period.clone().map(|(start, _)| *start))?;
+            hours.keep_exceptions(&mut wanted, first, last, period.clone().map(|(start, _)| *start))?;
             let usual = most_frequent(period.clone().map(|(_, at)| draft.map.sections[*at].capacity));
             if let Some(capacity) = hours.capacity.filter(|it| Some(*it) != usual) {
                 for (_, at) in period.filter(|(start, _)| **start >= now) {
@@ -176,7 +176,8 @@ impl OpeningHours {
     fn keep_exceptions(
         &self,
         wanted: &mut BTreeSet<DateTime>,
-        (first, last): (Date, Date),
+        first: Date,
+        last: Date,
         existing: impl Iterator<Item = DateTime>,
     ) -> Result<(), Problem> {
         let [old, new] = [by_day(existing), by_day(wanted.iter().copied())];

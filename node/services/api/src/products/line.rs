@@ -17,6 +17,7 @@ use serde_json::{Value, json};
 
 use super::draft::{Draft, items, strings};
 use crate::problem::Problem;
+use crate::sets::set_of;
 use crate::time_zone::Zone;
 
 /// The whole line of a ferry, coach or train.
@@ -115,7 +116,7 @@ pub(super) fn apply(draft: &mut Draft, line: &LineEdit) -> Result<(), Problem> {
 
 /// Returns whether names are distinct, and neither empty nor too long.
 fn are_names<'a>(names: impl IntoIterator<Item = &'a String>) -> bool {
-    let mut seen = BTreeSet::from([String::new()]);
+    let mut seen = set_of([String::new()]);
     names.into_iter().all(|name| {
         name.len() <= onsale_core::price::ID_MAX && seen.insert(onsale_core::check_in::normalize_name(name))
     })

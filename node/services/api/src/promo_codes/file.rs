@@ -286,8 +286,7 @@ fn check_outliers(cells: &[&Cell], has_header: bool) -> Result<(), String> {
     match cells.iter().find(|it| has_space(&it.text)) {
         Some(cell) if is_rare(&has_space) => Err(cell_error(
             cell,
-            "looks like a remark. Remove the row or, if it is a \
-            code, its spaces. Buyers can still type them",
+            "looks like a remark. Remove the row or, if it is a code, its spaces. Buyers can still type them",
         )),
         _ => Ok(()),
     }

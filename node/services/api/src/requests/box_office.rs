@@ -8,7 +8,7 @@ use onsale_proto::channel::v1::hold_line::Line;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{Span, id, validate_text};
+use super::{Span, id, require_text, validate_text};
 use crate::privacy::Person;
 use crate::problem::Problem;
 
@@ -186,8 +186,7 @@ impl CounterLine {
             }
             _ => {
                 return Err(Problem::bad_request(
-                    "lines: each line needs either seats, or a quantity with at most one of \
-                     section and category",
+                    "lines: each line needs either seats, or a quantity with at most one of section and category",
                 ));
             }
         };
@@ -199,7 +198,7 @@ impl CounterLine {
 
 impl CounterOrder {
     pub fn into_domain(self) -> Result<(HoldId, PaymentReference, Person), Problem> {
-        validate_text("payment_reference", &self.payment_reference, true)?;
+        require_text("payment_reference", &self.payment_reference)?;
         let payment = PaymentReference::new(self.payment_reference.trim().as_bytes());
         let payment = payment.ok_or_else(|| Problem::bad_request("payment_reference: is too long"))?;
         let mail = email(&self.email)?;
@@ -226,7 +225,7 @@ fn phone(input: &str) -> Result<String, Problem> {
 
 impl Reserve {
     pub fn person(&self) -> Result<Person, Problem> {
-        validate_text("name", self.name.trim(), true)?;
+        require_text("name", self.name.trim())?;
         Ok(Person {
             name: personal("name", &self.name)?,
             mail: email(&self.email)?,
@@ -239,7 +238,7 @@ impl Reserve {
 impl Holder {
     pub fn into_person(self) -> Result<Person, Problem> {
         let normalized = onsale_core::check_in::normalize_name(&self.holder);
-        validate_text("holder", &normalized, true)?;
+        require_text("holder", &normalized)?;
         Ok(Person {
             name: personal("holder", &self.holder)?,
             document: personal("document", &self.document)?,
@@ -251,7 +250,7 @@ impl Holder {
 
 /// Validates and trims personal data. The sale cannot validate it, because it only receives the ciphertext.
 fn personal(field: &str, value: &str) -> Result<String, Problem> {
-    validate_text(field, value, false)?;
+    validate_text(field, value)?;
     if value.len() > onsale_domain::sale::after_sale::TEXT_MAX {
         return Err(Problem::bad_request(format!("{field}: is too long")));
     }

@@ -8,7 +8,7 @@ use prost::Message as _;
 use schemars::JsonSchema;
 use serde::Deserialize;
 
-use super::{parse_time, validate_text};
+use super::{parse_time, require_text, validate_text};
 use crate::listing::{DraftAccess, Listing, Medium, Text};
 use crate::problem::{Problem, Reason};
 use crate::time_zone::Zone;
@@ -93,10 +93,10 @@ impl CatalogueQuery {
 pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) -> Result<PutListing, Problem> {
     let draft_access = crate::defaults::draft_access(&listing, current);
     let Listing { kind, city, zone, texts, media, draft: _, draft_access: _ } = listing;
-    validate_text("kind", &kind, false)?;
-    validate_text("city", &city, false)?;
+    validate_text("kind", &kind)?;
+    validate_text("city", &city)?;
     let unknown = || Problem::bad_request(message!("input.zone", zone));
-    let texts = texts.into_iter().map(listed_text);
+    let texts = texts.into_iter().map(|(tag, input)| listed_text(tag, input));
     let mut texts = texts.collect::<Result<Vec<_>, _>>()?;
     texts.sort_by(|a, b| a.language.cmp(&b.language));
     let mut pairs = texts.windows(2);
@@ -124,25 +124,24 @@ pub fn listing(event_id: u64, listing: Listing, current: Option<DraftAccess>) ->
     Ok(put)
 }
 
-fn listed_text((tag, input): (String, Text)) -> Result<ListedText, Problem> {
-    validate_text("texts.title", &input.title, false)?;
+fn listed_text(tag: String, input: Text) -> Result<ListedText, Problem> {
+    validate_text("texts.title", &input.title)?;
     let description = input.description.replace("\r\n", "\n");
     if description.contains(|letter: char| onsale_units::text::is_forbidden(letter) && !"\n\t".contains(letter)) {
         return Err(Problem::bad_request(
-            "texts.description: must not contain control characters other than line breaks \
-             and tabs",
+            "texts.description: must not contain control characters other than line breaks and tabs",
         ));
     }
     for (name, translation) in &input.names {
-        validate_text("texts.names", name, true)?;
-        validate_text("texts.names", translation, true)?;
+        require_text("texts.names", name)?;
+        require_text("texts.names", translation)?;
     }
     let names = input.names.into_iter().map(|(name, text)| ListedName { name, text });
     Ok(ListedText { names: names.collect(), language: language("texts", &tag)?, title: input.title, description })
 }
 
 fn listed_medium(medium: Medium) -> Result<ListedMedium, Problem> {
-    validate_text("media.caption", &medium.caption, false)?;
+    validate_text("media.caption", &medium.caption)?;
     let url = medium.url.trim();
     // Shops embed the URL in HTML, so refuse other schemes and any character that could end an attribute.
     let is_web = url

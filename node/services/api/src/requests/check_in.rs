@@ -10,7 +10,7 @@ use onsale_tickets::{Claim, CodeError, TicketId};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::validate_text;
+use super::require_text;
 use crate::problem::{Problem, Reason};
 
 pub const UPLOAD_MAX: usize = 1_000;
@@ -48,7 +48,7 @@ pub fn gate_name<'a>(field: &str, name: &'a str) -> Result<&'a str, Problem> {
         let reason = onsale_units::message!("input.bytes", 64);
         return Err(Problem::bad_request(reason.prefixed(field)));
     }
-    validate_text(field, name, true)?;
+    require_text(field, name)?;
     Ok(name.trim())
 }
 
@@ -60,7 +60,7 @@ impl Redeem {
             *input = input.chars().take(2 * TEXT_MAX).collect();
         }
         if let Some(number) = &self.document {
-            validate_text("document", number, true)?;
+            require_text("document", number)?;
         }
         let identifiers = [&self.code, &self.number, &self.medium, &self.name];
         if identifiers.into_iter().flatten().count() != 1 {

@@ -9,7 +9,7 @@ use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 use serde_json::value::RawValue;
 
-use super::{Rules, validate_text};
+use super::{Rules, require_text, validate_text};
 use crate::call::{EventChange, NewEvent};
 use crate::performance::Details;
 use crate::problem::{Problem, Reason};
@@ -133,7 +133,8 @@ impl ChangeEvent {
     pub fn into_change(self) -> Result<EventChange, Problem> {
         for (field, value) in [("name", &self.name), ("venue", &self.venue), ("organiser", &self.organiser)] {
             if let Some(value) = value {
-                validate_text(field, value, field == "name")?;
+                let check = if field == "name" { require_text } else { validate_text };
+                check(field, value)?;
             }
         }
         if self == ChangeEvent::default() {
@@ -162,8 +163,8 @@ impl ChangeEvent {
 
 impl CreateEvent<'_> {
     /// Validates the request. `body` must be the buffer that `self` was parsed from, because the plan is sliced from it
-    /// without a copy. `dedupe` is the query parameter of that name.
-    pub fn into_event(self, key: IdempotencyKey, body: &Bytes, dedupe: bool) -> Result<NewEvent, Problem> {
+    /// without a copy.
+    pub fn into_event(self, key: IdempotencyKey, body: &Bytes) -> Result<NewEvent, Problem> {
         let plan = body.slice_ref(self.plan.get().as_bytes());
         let rules = self.rules.into_domain(self.test_mode)?;
         let details = Details {
@@ -184,7 +185,7 @@ impl CreateEvent<'_> {
             details,
             rules,
             plan,
-            dedupe: dedupe || self.dedupe,
+            dedupe: self.dedupe,
             stage: self.stage,
             invited_only: None,
             is_from_console: false,
@@ -227,9 +228,9 @@ impl CreateEventQuery {
 }
 
 fn validate(event: NewEvent) -> Result<NewEvent, Problem> {
-    validate_text("name", &event.name, true)?;
-    validate_text("venue", &event.venue, false)?;
-    validate_text("organiser", &event.organiser, false)?;
+    require_text("name", &event.name)?;
+    validate_text("venue", &event.venue)?;
+    validate_text("organiser", &event.organiser)?;
     Ok(event)
 }
 
@@ -241,7 +242,7 @@ mod tests {
     fn plan_keeps_its_original_bytes() {
         let body = Bytes::from_static(br#"{"name": "Aida", "plan": {"name": "plan",  "zones": []}}"#);
         let create: CreateEvent<'_> = serde_json::from_slice(&body).unwrap();
-        let event = create.into_event(IdempotencyKey(1), &body, false);
+        let event = create.into_event(IdempotencyKey(1), &body);
         assert_eq!(event.unwrap().plan, r#"{"name": "plan",  "zones": []}"#);
     }
 }

@@ -9,7 +9,7 @@ use onsale_domain::sale::after_sale::voucher_key;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{parse_unix_ms, validate_text};
+use super::{parse_unix_ms, require_text};
 use crate::debt_kind::DebtKind;
 use crate::problem::Problem;
 
@@ -118,7 +118,7 @@ impl BookTransfer {
         provider: Option<ShortString>,
         partner: Option<PartnerId>,
     ) -> Result<Service, Problem> {
-        validate_text("reference", &self.reference, true)?;
+        require_text("reference", &self.reference)?;
         let rate = self.rate.as_deref().map(onsale_prices::percent).transpose();
         let rate = rate.map_err(|detail| Problem::bad_request(format!("rate: {detail}")))?;
         let kind = self.kind.to_lowercase().replace(['-', ' '], "_");

@@ -54,10 +54,7 @@ impl Invite {
         let is_valid_id = self.id.len() == 32 && self.id.bytes().all(|byte| byte.is_ascii_hexdigit());
         let encrypted = STANDARD.decode(&self.sealed).ok().filter(|_| is_valid_id);
         let invalid = || {
-            Problem::bad_request(
-                "invalid invitation: id must have 32 hexadecimal digits, and sealed must be \
-                 base64",
-            )
+            Problem::bad_request("invalid invitation: id must have 32 hexadecimal digits, and sealed must be base64")
         };
         Ok((self.id, encrypted.ok_or_else(invalid)?))
     }

@@ -5,7 +5,7 @@ use onsale_auth::role::{Right, Role};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{parse_unix_ms, validate_text};
+use super::{parse_unix_ms, require_text, validate_text};
 use crate::call::{NewKeyParams, Person};
 use crate::problem::Problem;
 
@@ -19,7 +19,7 @@ pub struct AddPartner {
 
 impl AddPartner {
     pub fn check(&self) -> Result<(), Problem> {
-        validate_text("name", &self.name, true)?;
+        require_text("name", &self.name)?;
         match self.partner_id {
             Some(0) => Err(Problem::bad_request(onsale_units::message!("input.one").prefixed("partner_id"))),
             _ => Ok(()),
@@ -91,16 +91,12 @@ impl AddKey {
         }
         match (role.may(Right::Sell), partner_id) {
             (true, None) => {
-                let detail = format!(
-                    "partner_id: is required, because the role {role} sells on behalf of a \
-                     partner"
-                );
+                let detail = format!("partner_id: is required, because the role {role} sells on behalf of a partner");
                 return Err(Problem::bad_request(detail));
             }
             (false, Some(_)) => {
                 return Err(Problem::bad_request(format!(
-                    "partner_id: is not allowed, because the role {role} does not sell for \
-                     a partner"
+                    "partner_id: is not allowed, because the role {role} does not sell for a partner"
                 )));
             }
             _ => {}
@@ -109,7 +105,7 @@ impl AddKey {
             return Err(Problem::bad_request("all_orders: applies only to the role box-office"));
         }
         for (field, value) in [("organiser", &organiser), ("holder", &holder)] {
-            validate_text(field, value.as_deref().unwrap_or_default(), false)?;
+            validate_text(field, value.as_deref().unwrap_or_default())?;
         }
         let organiser = organiser.unwrap_or_default().trim().to_owned();
         if role.needs_organiser() && organiser.is_empty() {
@@ -146,8 +142,7 @@ fn person(log_in: Option<String>, password: Option<String>) -> Result<Option<Per
     let is_allowed = |letter: char| letter.is_alphanumeric() || "._-@+".contains(letter);
     // A name of eight hexadecimal digits could be mistaken for a key ID.
     if !(2..=100).contains(&name.chars().count()) || !name.chars().all(is_allowed) || is_key_id(&name) {
-        let detail = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look \
-             like a key ID";
+        let detail = "log_in: must be 2 to 100 letters, digits or any of . _ - @ +, and must not look like a key ID";
         return Err(Problem::bad_request(detail));
     }
     let length = password.as_ref().map(|it| it.chars().count());

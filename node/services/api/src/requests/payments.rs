@@ -4,7 +4,7 @@ use onsale_core::payment_reference::PaymentReference;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::validate_text;
+use super::require_text;
 use crate::problem::Problem;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -17,7 +17,7 @@ pub struct RefundCharge {
 impl RefundCharge {
     pub fn into_reference(self) -> Result<PaymentReference, Problem> {
         let charge = self.charge.trim();
-        validate_text("charge", charge, true)?;
+        require_text("charge", charge)?;
         let reference = PaymentReference::new(charge.as_bytes());
         reference.ok_or_else(|| Problem::bad_request("charge: is too long"))
     }

@@ -39,7 +39,7 @@ impl ProposePrices {
         }
         let mut categories = Vec::with_capacity(self.categories.len());
         for category in self.categories {
-            super::validate_text("categories.name", &category.name, true)?;
+            super::require_text("categories.name", &category.name)?;
             categories.push(Category {
                 name: category.name,
                 price: category.price,

@@ -9,7 +9,7 @@ use onsale_map::Indexes;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::{id, validate_text};
+use super::{id, require_text, validate_text};
 use crate::privacy::{Criterion, Field, receipt};
 use crate::problem::Problem;
 
@@ -93,7 +93,7 @@ impl ChangePrivacy {
                 return Err(Problem::bad_request(format!("keep_days: must be {KEEP_DAYS_MAX} or fewer")));
             }
             if let Some(statement) = change.statement {
-                validate_text("statement", &statement, false)?;
+                validate_text("statement", &statement)?;
                 term.statement = statement.trim().into();
             }
         }
@@ -122,11 +122,10 @@ impl SubjectQuery {
                 Criterion::entry(entry).ok_or_else(|| Problem::bad_request("entry: must be an entry ID, such as 12.3"))
             }
             ([(name, value, Some(field))], None, None) => {
-                validate_text(name, value, true).map(|()| Criterion::Text(*field, (*value).clone()))
+                require_text(name, value).map(|()| Criterion::Text(*field, (*value).clone()))
             }
             ([_], None, None) => Err(Problem::bad_request(
-                "subject: requires partner_id, because each partner has its own customer \
-                 numbers",
+                "subject: requires partner_id, because each partner has its own customer numbers",
             )),
             _ => Err(Problem::bad_request(
                 "specify exactly one of subject, email, phone, document, entry, order and name",
@@ -137,8 +136,7 @@ impl SubjectQuery {
     pub fn must_be_one_person(&self) -> Result<(), Problem> {
         match self.name {
             Some(_) => Err(Problem::bad_request(
-                "name: several people can share a name: search by name first, then specify \
-                 an entry",
+                "name: several people can share a name: search by name first, then specify an entry",
             )),
             None => Ok(()),
         }

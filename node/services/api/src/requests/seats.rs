@@ -5,8 +5,9 @@ use onsale_proto::channel::v1::SeatMap;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::validate_text;
+use super::require_text;
 use crate::problem::{Problem, Reason};
+use crate::sets::set_of;
 
 /// The maximum number of seats in one request.
 pub const SEATS_MAX: usize = 1_000_000;
@@ -51,7 +52,7 @@ fn one() -> u32 {
 impl SeatList {
     pub fn purpose(&self) -> Result<Option<String>, Problem> {
         if let Some(purpose) = &self.purpose {
-            validate_text("purpose", purpose, true)?;
+            require_text("purpose", purpose)?;
             if purpose.len() > PURPOSE_BYTES_MAX {
                 let detail = onsale_units::message!("input.bytes", PURPOSE_BYTES_MAX).prefixed("purpose");
                 return Err(Problem::bad_request(detail));
@@ -79,8 +80,7 @@ impl SeatList {
             .with("max", SEATS_MAX));
         }
         if self.names.len() > NAMES_MAX {
-            let detail = "names: a request can have at most 1,000 names: name whole rows, or send \
-                 several requests";
+            let detail = "names: a request can have at most 1,000 names: name whole rows, or send several requests";
             let problem = Problem::new(Reason::TooLarge, detail);
             return Err(problem.with("max", NAMES_MAX));
         }
@@ -120,7 +120,7 @@ impl SeatList {
         seats.extend(non_adjacent);
         // A named row or range may span retired seats.
         if !self.names.is_empty() {
-            let retired = std::collections::BTreeSet::from_iter(onsale_plan::revision::retired(map));
+            let retired = set_of(onsale_plan::revision::retired(map));
             seats.retain(|seat| !retired.contains(seat));
         }
         Ok(seats)

@@ -3,7 +3,7 @@
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
-use super::validate_text;
+use super::require_text;
 use crate::problem::Problem;
 
 #[derive(Debug, Serialize, Deserialize, JsonSchema)]
@@ -15,7 +15,7 @@ pub struct TicketCode {
 impl TicketCode {
     pub fn into_text(self) -> Result<String, Problem> {
         let code = self.code.trim().to_owned();
-        validate_text("code", &code, true)?;
+        require_text("code", &code)?;
         Ok(code)
     }
 }

@@ -8,6 +8,7 @@ use serde::{Deserialize, Serialize};
 
 use super::calendar;
 use crate::problem::Problem;
+use crate::sets::set_of;
 use crate::time_zone::Zone;
 
 const PERFORMANCES_MAX: usize = 500;
@@ -83,7 +84,7 @@ impl Repetition {
             None if has_rule_parts || self.dates.is_empty() => {
                 return Err(Problem::bad_request("every: specify day, week or month, or list only dates"));
             }
-            None => BTreeSet::from([first_ms]),
+            None => set_of([first_ms]),
         };
         for text in &self.dates {
             for time in &times {
@@ -139,7 +140,7 @@ impl Repetition {
             };
             periods % interval == 0 && day_matches && (weekdays.is_empty() || weekdays.contains(&day.weekday()))
         };
-        let mut starts = BTreeSet::from([first_ms]);
+        let mut starts = set_of([first_ms]);
         let dates = std::iter::successors(Some(first.date()), |day| day.tomorrow().ok());
         for (days, day) in (0..YEARS_MAX * 366).zip(dates) {
             for start in times.iter().map(|time| day.to_datetime(*time)) {

@@ -111,8 +111,7 @@ impl Draft {
             kind: Some(kind.as_str()),
             section: section.map(|at| saved.map.sections[usize::from(at)].name.as_str()),
         });
-        let placed_at = order.at.as_deref();
-        let placed_ms = placed_at.and_then(|at| saved.zone.parse_time(at)).and_then(if_set);
+        let placed_ms = order.at.as_deref().and_then(|at| saved.zone.parse_time(at)).and_then(if_set);
         let request = QuoteRequest {
             tickets: tickets.collect(),
             now_ms: placed_ms.unwrap_or(now_ms.max(schedule.sale_opens_at_ms.unwrap_or(0))),
@@ -152,10 +151,7 @@ impl UnpricedExample {
 
     fn price(&mut self, order: &Preview, sale: Option<&Sale>) -> Result<(), QuoteError> {
         let (quote, price, list) = order.price(sale)?;
-        let is_in_order = |kind: &String| {
-            let mut tickets = quote.tickets.iter();
-            tickets.any(|it| it.kind.eq_ignore_ascii_case(kind))
-        };
+        let is_in_order = |kind: &String| quote.tickets.iter().any(|it| it.kind.eq_ignore_ascii_case(kind));
         // Without a returns policy, everything is refundable until the end. A non-returnable ticket type rules out all
         // tiers.
         let (tiers, with_fees) = match &self.policy.returns {

@@ -2,12 +2,13 @@
 //!
 //! A *row* is an element of a list of ticket types, rules or fees. Its *identity* is its ID or name.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::Value;
 
 use super::values::identity;
 use super::{OnConflict, TermsConflict};
+use crate::sets::set_of;
 
 const CONFLICTS_MAX: usize = 100;
 
@@ -31,7 +32,7 @@ impl Merge {
         let is_row = matches!(path, [_, "type" | "rule" | "fee" | "question", _]);
         let is_atomic = is_row && (base.is_null() || edited["kind"] != saved["kind"]);
         if !is_atomic && let (Value::Object(ours), Value::Object(theirs)) = (edited, saved) {
-            let keys = BTreeSet::from_iter(ours.keys().chain(theirs.keys()));
+            let keys = set_of(ours.keys().chain(theirs.keys()));
             let fields = keys.into_iter().map(|key| {
                 let path = [path, &[key.as_str()]].concat();
                 let merged = self.merge(&path, versions.map(|table| &table[key]));

@@ -3,7 +3,7 @@
 //! [`Notation`] reads a file as canonical JSON. Only the items whose JSON differs are rewritten. A `path` lists the
 //! keys that lead to an item.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use serde_json::{Map, Value};
 use toml_edit::{Array, ArrayOfTables, Datetime, DocumentMut, InlineTable, Item};
@@ -11,6 +11,7 @@ use toml_parser::Source;
 use toml_parser::lexer::TokenKind;
 
 use super::values::{Notation, identity, is_list, is_time};
+use crate::sets::set_of;
 
 /// New keys are written in this order, before any others.
 const ORDER: [&str; 14] = [
@@ -44,7 +45,7 @@ pub(crate) fn rewrite(source: &str, values: &Value, notation: &mut Notation<'_>)
 
 /// Appends the comments of `source` that are neither in `text` nor in `except`.
 pub(super) fn keep_comments(text: String, source: &str, except: &str) -> String {
-    let present = BTreeSet::from_iter(comments(&text).chain(comments(except)));
+    let present = set_of(comments(&text).chain(comments(except)));
     let lost = Vec::from_iter(comments(source).filter(|comment| !present.contains(comment))).join("\n");
     if lost.is_empty() {
         text

@@ -5,9 +5,10 @@
 
 use std::collections::BTreeMap;
 use std::hash::BuildHasher as _;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use ed25519_dalek::{Signature, Signer as _, SigningKey};
+use onsale_units::lock;
 use subtle::ConstantTimeEq as _;
 
 /// A text replaces any other in its slot. Together they take about 4 MB.
@@ -50,7 +51,7 @@ fn slot(text: &str) -> u64 {
 }
 
 fn recent() -> MutexGuard<'static, Recent> {
-    RECENT.lock().unwrap_or_else(PoisonError::into_inner)
+    lock(&RECENT)
 }
 
 #[cfg(test)]

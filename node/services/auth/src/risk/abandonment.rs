@@ -3,9 +3,10 @@
 //!
 //! Such a buyer gets `Verdict::Prove`, a challenge before joining a waiting room. Others get `Verdict::Welcome`.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use onsale_core::ids::{PartnerId, VisitorId};
+use onsale_units::lock;
 
 use super::{GenerationalCache, HoldEnded, HoldOutcome, RiskLimits, Verdict, hardness_for};
 
@@ -43,7 +44,7 @@ impl Abandonment {
             return;
         }
         let key = (ended.partner, ended.buyer.0);
-        let mut table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut table = lock(&self.holds);
         let holds = table.touch(key, Holds::default);
         let count = match ended.outcome {
             HoldOutcome::Kept => &mut holds.ordered,
@@ -61,7 +62,7 @@ impl Abandonment {
         if !self.is_on {
             return Verdict::Welcome;
         }
-        let table = self.holds.lock().unwrap_or_else(PoisonError::into_inner);
+        let table = lock(&self.holds);
         let Some(Holds { ordered, abandoned }) = table.get(&(partner, visitor.0)) else {
             return Verdict::Welcome;
         };

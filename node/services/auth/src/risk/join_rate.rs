@@ -3,10 +3,11 @@
 //! Within the limit, a visitor is `Welcome`. Above it they must solve a challenge (`Prove`), and far above it they also
 //! join a slower priority class (`Slow`).
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use super::{GenerationalCache, Verdict, hardness_for};
@@ -57,7 +58,7 @@ impl JoinRate {
 
     /// Returns the source's joins in the current minute. Those that look automated count double.
     fn count(&self, key: (SaleId, u128), now: Instant) -> u32 {
-        let mut table = self.windows.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut table = lock(&self.windows);
         let window = table.touch(key, || Window { start: now, last: now, joins: 0, bursts: 0 });
         if now.duration_since(window.start) >= WINDOW {
             (window.start, window.joins, window.bursts) = (now, 0, 0);

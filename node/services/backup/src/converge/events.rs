@@ -12,16 +12,14 @@ use onsale_domain::command::{Command, Request, Service};
 use onsale_domain::orders::vault::ENVELOPES_PER_COMMAND_MAX;
 use onsale_log::v1::{GroupSnapshot, SaleSnapshot};
 use onsale_map::level::Level;
-use onsale_map::{GroupId, level};
+use onsale_map::{CollectMap as _, level};
 
 use crate::carry_over::apply;
-use crate::cut::unpack;
+use crate::cut::{Groups, unpack};
 use crate::scratch::share_unchanged;
 
 /// The number of events that stay unpacked, which exceeds the dates of a season. Tests pack them again all the time.
 const UNPACKED_MAX: usize = if cfg!(test) { 2 } else { 128 };
-
-pub type Groups = BTreeMap<GroupId, GroupSnapshot>;
 
 pub struct Events<'a> {
     stored: BTreeMap<SaleId, (&'a SaleSnapshot, &'a GroupSnapshot)>,
@@ -38,12 +36,8 @@ impl<'a> Events<'a> {
         let mut copies =
             Vec::from_iter(groups.values().flat_map(|state| state.sales.iter().map(move |it| (it, state))));
         copies.sort_by_key(|(copy, _)| copy.applied_index);
-        Events {
-            stored: copies.into_iter().map(|it| (SaleId(it.0.sale_id), it)).collect(),
-            packed: BTreeMap::new(),
-            unpacked: BTreeMap::new(),
-            changed: BTreeMap::new(),
-        }
+        let stored = copies.into_iter().map(|it| (SaleId(it.0.sale_id), it)).collect_map();
+        Events { stored, ..Events::from_unpacked(BTreeMap::new()) }
     }
 
     pub(crate) fn from_unpacked(unpacked: BTreeMap<SaleId, Sale>) -> Events<'a> {
@@ -97,7 +91,7 @@ impl<'a> Events<'a> {
                 && let Some(sale) = self.unpacked.remove(&event)
                 && self.changed.contains_key(&event)
             {
-                let level = level::from_proto(group.log_level.as_ref())?;
+                let level = level::of_group(group)?;
                 self.packed.insert(event, pack(&sale, level, stored));
             }
         }
@@ -105,8 +99,7 @@ impl<'a> Events<'a> {
     }
 
     pub(crate) fn takes_commands(&self, event: SaleId) -> bool {
-        let stored = self.stored.get(&event);
-        stored.map_or(self.unpacked.contains_key(&event), |(it, _)| it.frozen.is_none())
+        self.stored.get(&event).map_or(self.unpacked.contains_key(&event), |(it, _)| it.frozen.is_none())
     }
 
     /// Starts to change an event, unless it is missing or frozen.
@@ -132,15 +125,10 @@ impl<'a> Events<'a> {
     /// Erases the personal data that the commands have stored and that the later state no longer has.
     pub fn repeat_erasures(&mut self, later: &mut Events<'_>) -> anyhow::Result<()> {
         for (event, first) in self.changed.clone() {
-            let later_sale = later.get(event)?.into_iter();
-            let remaining = later_sale.flat_map(|sale| envelopes(sale, first));
+            let remaining = later.get(event)?.into_iter().flat_map(|sale| envelopes(sale, first));
             let remaining: BTreeSet<Vec<u8>> = remaining.map(|(_, bytes)| bytes).collect();
-            let erased = self
-                .get(event)?
-                .into_iter()
-                .flat_map(|sale| envelopes(sale, first))
-                .filter(|it| !remaining.contains(&it.1));
-            let erased: Vec<u32> = erased.map(|(number, _)| number).collect();
+            let stored = self.get(event)?.into_iter().flat_map(|sale| envelopes(sale, first));
+            let erased: Vec<u32> = stored.filter(|it| !remaining.contains(&it.1)).map(|(number, _)| number).collect();
             for numbers in erased.chunks(ENVELOPES_PER_COMMAND_MAX).map(Vec::from) {
                 self.apply_command(event, 0, Service::EraseEnvelopes { numbers })?;
             }
@@ -196,7 +184,7 @@ fn envelopes(sale: &Sale, first: u32) -> impl Iterator<Item = (u32, Vec<u8>)> {
 /// Replaces the stored states of these events.
 pub fn store(groups: &mut Groups, changed: &BTreeMap<SaleId, Sale>) -> anyhow::Result<()> {
     for state in groups.values_mut() {
-        let level = level::from_proto(state.log_level.as_ref())?;
+        let level = level::of_group(state)?;
         for stored in &mut state.sales {
             if let Some(sale) = changed.get(&SaleId(stored.sale_id)) {
                 let encoded = pack(sale, level, stored);

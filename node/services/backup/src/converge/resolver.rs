@@ -156,8 +156,7 @@ impl Run<'_, '_> {
                 ));
             }
             if let Some(sale) = self.actors.get(actor)? {
-                let found = sale.protocol().discrepancies.iter();
-                let new = found.filter(|it| it.serial.epoch == self.epoch);
+                let new = sale.protocol().discrepancies.iter().filter(|it| it.serial.epoch == self.epoch);
                 notes.extend(new.map(|it| DiscrepancyView::new(actor, sale, it, 0).detail));
             }
         }

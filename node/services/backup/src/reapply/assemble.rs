@@ -16,10 +16,12 @@ use onsale_domain::orders::outbox::{OutboxEntry, OutboxTopic};
 use onsale_domain::orders::vault::Origin;
 use onsale_domain::sale::after_sale::{AfterSaleState, EventStatus};
 use onsale_domain::sale::state::SaleState;
+use onsale_map::CollectMap as _;
 
 use super::plan::Plan;
 use super::record::{self, AddressFacts, FOREIGN, Record, TRANSFERS, Versions, index_or_push, merge_value};
 use super::seats;
+use crate::cut::sort_holds;
 
 pub(crate) fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleState {
     let mut state = versions.current.state.clone();
@@ -28,8 +30,7 @@ pub(crate) fn merged_state(versions: &Versions<'_>, plan: &mut Plan) -> SaleStat
     state.revision.0 += 1;
     import_price_lists(&mut state, versions, plan);
     import_envelopes(&mut state, versions, plan);
-    let current = versions.current.records.iter();
-    let records: BTreeMap<&OrderId, &Record> = current.chain(&plan.records).collect();
+    let records = versions.current.records.iter().chain(&plan.records).collect_map();
     put_orders(&mut state, versions, plan);
     put_tables(&mut state, &records, plan);
     put_address_facts(&mut state, plan);
@@ -71,8 +72,7 @@ fn import_price_lists(state: &mut SaleState, versions: &Versions<'_>, plan: &mut
 fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut Plan) {
     let mut checkouts = missing_checkouts(versions, plan);
     checkouts.extend(missing_answers(versions, plan));
-    let references = plan.records.values_mut().flat_map(Record::envelopes_mut);
-    let references = references.chain(&mut checkouts);
+    let references = plan.records.values_mut().flat_map(Record::envelopes_mut).chain(&mut checkouts);
     let mut references: Vec<&mut u32> = references.filter(|number| **number >= FOREIGN).collect();
     let recorded = versions.recorded.state.vault.as_ref();
     let Some(recorded) = recorded.filter(|_| !references.is_empty()) else {
@@ -83,8 +83,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
     plan.report.has_missed_erasures = vault.ledger.erasures > base.map_or(0, |it| it.ledger.erasures);
     // `kept` lists the envelopes by number. Those below `base_len` have the same number in all three states.
     let base_len = base.map_or(0, |it| it.kept.len() as u32);
-    let newest = vault.kept.iter().flatten().next_back();
-    let newest_ms = newest.map_or(0, |entry| entry.at_ms);
+    let newest_ms = vault.kept.iter().flatten().next_back().map_or(0, |entry| entry.at_ms);
     let envelope = |number: u32| recorded.kept.get(number as usize)?.as_ref();
     // Copy each envelope once, and point all references to it at the copy.
     references.sort_unstable();
@@ -106,8 +105,7 @@ fn import_envelopes(state: &mut SaleState, versions: &Versions<'_>, plan: &mut P
 
 /// Returns references to the contacts and holders of reinstated orders that are still unpaid.
 fn missing_checkouts(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
-    let base = versions.base.state.vault.as_ref();
-    let base_len = base.map_or(0, |it| it.kept.len());
+    let base_len = versions.base.state.vault.as_ref().map_or(0, |it| it.kept.len());
     let recorded = versions.recorded.state.vault.iter().flat_map(|it| &it.kept);
     let later = (FOREIGN..).zip(recorded).skip(base_len);
     let missing = later.filter_map(|(number, entry)| match entry.as_ref()?.origin {
@@ -124,7 +122,7 @@ fn missing_answers(versions: &Versions<'_>, plan: &Plan) -> Vec<u32> {
         let entries = (FOREIGN..).zip(state.vault.iter().flat_map(|it| &it.kept));
         let entries = entries.skip(base.map_or(0, |it| it.kept.len()));
         let answers = entries.filter_map(|(number, it)| Some((it.as_ref()?.answered()?, number)));
-        std::collections::BTreeMap::from_iter(answers)
+        answers.collect_map()
     };
     let current = later(versions.current.state);
     let mut missing = later(versions.recorded.state);
@@ -179,7 +177,7 @@ fn put_tables(state: &mut SaleState, records: &BTreeMap<&OrderId, &Record>, plan
         }
         state.holds.push(hold);
     }
-    state.holds.sort_unstable_by_key(|hold| (hold.deadline_ms, hold.id));
+    sort_holds(state);
     state.prices.of_holds.sort_unstable_by_key(|(id, _)| *id);
 }
 
@@ -223,8 +221,7 @@ fn put_policies(
 ) {
     let default = Arc::<Policy>::default();
     let policy_at = |side: &AfterSaleState, number: u32| {
-        let mut policies = side.header.policies.iter();
-        let entry = policies.rfind(|(from, _)| *from <= number);
+        let entry = side.header.policies.iter().rfind(|(from, _)| *from <= number);
         Arc::clone(entry.map_or(&default, |(_, policy)| policy))
     };
     // Maps each order's merged number to its number in the recorded version.
@@ -232,7 +229,7 @@ fn put_policies(
         let [_, recorded, _] = versions.get(*id);
         record.number().zip(recorded.number())
     });
-    let numbers: BTreeMap<u32, u32> = numbers.collect();
+    let numbers = numbers.collect_map();
     // Each policy is stored with the first order that it applies to: orders under A, A and B give (0, A) and (2, B).
     // The range includes the next order's number, which gets the current policy.
     let (mut policies, mut last) = (Vec::new(), Arc::clone(&default));
@@ -292,13 +289,11 @@ fn put_unsent_notifications(
     if merged.header.positions.is_empty() {
         return;
     }
-    let base = versions.base.state.after_sale.as_ref();
-    let base_len = base.map_or(0, |it| it.outbox.len());
+    let base_len = versions.base.state.after_sale.as_ref().map_or(0, |it| it.outbox.len());
     let positions = &recorded.header.positions;
     // The outbox has sequence numbers from 1. An entry is unsent if the slowest destination has not reached it, or any
     // destination has it as failed or retrying.
-    let sent = positions.iter().map(|it| it.next as usize).min();
-    let sent = sent.unwrap_or(usize::MAX);
+    let sent = positions.iter().map(|it| it.next as usize).min().unwrap_or(usize::MAX);
     let undelivered: BTreeSet<usize> = positions
         .iter()
         .flat_map(|it| it.retrying.iter().chain(&it.failed))
@@ -334,14 +329,13 @@ fn put_lists(merged: &mut AfterSaleState, recorded: &AfterSaleState, versions: &
     merged.header.leases.extend(leases);
     let unusual = recorded.unusual.iter().filter(|it| new.contains(&it.order));
     merged.unusual.extend(unusual);
-    let group_deadlines = recorded.group_deadlines.iter();
-    let group_deadlines = group_deadlines.filter(|(_, id)| new.contains(id));
+    let group_deadlines = recorded.group_deadlines.iter().filter(|(_, id)| new.contains(id));
     merged.group_deadlines.extend(group_deadlines);
     // Sort only the deadlines of group purchases that are not processed yet.
     merged.group_deadlines[merged.header.processed_group_deadlines as usize..].sort_by_key(|(until_ms, _)| *until_ms);
 
     // Take the recorded version of a buying group with a reinstated order, unless the current one has more members.
-    let mut groups: BTreeMap<_, _> = merged.groups.drain(..).collect();
+    let mut groups = merged.groups.drain(..).collect_map();
     for (key, group) in &recorded.groups {
         let is_behind = groups.get(key).is_some_and(|now| now.orders.len() > group.orders.len());
         if !is_behind && group.orders.iter().any(|id| plan.records.contains_key(id)) {
@@ -356,8 +350,7 @@ fn put_lists(merged: &mut AfterSaleState, recorded: &AfterSaleState, versions: &
     }
     // These sums cannot be split by order, so they are merged only if everything is reinstated.
     if plan.is_complete {
-        let base = versions.base.state.after_sale.as_ref();
-        let base = base.map_or(&[][..], |it| &it.forfeits);
+        let base = versions.base.state.after_sale.as_ref().map_or(&[][..], |it| &it.forfeits);
         merged.forfeits = merge_value([base, &recorded.forfeits, &merged.forfeits]).to_vec();
         let (tally, later) = (&mut merged.header.tally, recorded.header.tally);
         tally.returned = tally.returned.max(later.returned);

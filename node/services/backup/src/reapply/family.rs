@@ -80,8 +80,7 @@ fn links(record: &Record, base: &Record, has_vouchers: bool) -> Vec<Link> {
         let has_voucher = has_vouchers && legs.any(|leg| leg.account == Account::Vouchers);
         links.extend(has_voucher.then_some(Link::Order(TRANSFERS)));
     }
-    let holds = record.hold.iter().chain(&base.hold);
-    links.extend(holds.map(|(hold, _)| Link::Hold(hold.id)));
+    links.extend(record.hold.iter().chain(&base.hold).map(|(hold, _)| Link::Hold(hold.id)));
     links.extend(record.order.iter().map(|(_, order)| Link::Hold(order.hold)));
     // The after-sale record names the orders that its tickets went to or came from, the sellers in a resale, the
     // payments that fund it, and its group purchase.

@@ -1,6 +1,6 @@
 //! Brings back what belongs to a move to another hall, apart from the plan and the orders' places.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use onsale_core::ids::OrderId;
@@ -8,10 +8,11 @@ use onsale_domain::orders::outbox::OutboxTopic;
 use onsale_domain::orders::vault::Origin;
 use onsale_domain::sale::after_sale::{AfterSaleState, EventStatus};
 use onsale_domain::sale::state::SaleState;
+use onsale_map::CollectMap as _;
 
 /// Gives each order that has taken its recorded places the numbering of tickets that goes with them.
 pub(crate) fn adopt_numbering(merged: &mut SaleState, recorded: &SaleState, changed: &BTreeSet<OrderId>) {
-    let places = BTreeMap::from_iter(recorded.orders.iter().map(|it| (it.id, &it.seats)));
+    let places = recorded.orders.iter().map(|it| (it.id, &it.seats)).collect_map();
     let own = Arc::make_mut(&mut merged.extensions.moved.orders);
     for order in &merged.orders {
         if changed.contains(&order.id) && places.get(&order.id) == Some(&&order.seats) {

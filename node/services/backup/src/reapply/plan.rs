@@ -73,8 +73,7 @@ pub fn make(versions: &Versions<'_>, choices: &Choices, reversed: &BTreeSet<Orde
     }
     if versions.has_lost_secret() {
         // The event's ticket secret was lost, so even the orders that survived the restore may get new codes.
-        let recorded = versions.recorded.records.iter();
-        for (id, _) in recorded.filter(|(_, it)| it.order.is_some()) {
+        for (id, _) in versions.recorded.records.iter().filter(|(_, it)| it.order.is_some()) {
             let [_, _, current] = versions.get(*id);
             let record = plan.records.get(id).unwrap_or(current);
             if record.order.is_some() && !record.is_cancelled() {
@@ -91,18 +90,19 @@ impl Plan {
         &mut self,
         versions: &Versions<'_>,
         family: impl IntoIterator<Item = OrderId>,
-        (culprit, reason): &Conflict,
+        conflict: &Conflict,
         choices: &Choices,
     ) {
         self.is_complete = false;
+        let (culprit, reason) = conflict;
+        let dependent = || format!("it depends on order {}, which {reason}", id_text(culprit.0));
         for id in family {
             let [base, recorded, current] = versions.get(id);
             // An exchange into another event is recorded only in this one. Report its new order too, so that the caller
             // skips it in the other event.
             for new in recorded.rebookings_missing_from(current) {
                 if !choices.skipped.contains(&new.order.0) {
-                    let reason = format!("it depends on order {}, which {reason}", id_text(culprit.0));
-                    self.report.unfit.insert(new.order, reason);
+                    self.report.unfit.insert(new.order, dependent());
                 }
             }
             if choices.skipped.contains(&id.0) {
@@ -116,8 +116,7 @@ impl Plan {
             } else if id == *culprit {
                 self.report.unfit.insert(id, format!("it {reason}"));
             } else if base != recorded {
-                let reason = format!("it depends on order {}, which {reason}", id_text(culprit.0));
-                self.report.unfit.insert(id, reason);
+                self.report.unfit.insert(id, dependent());
             }
         }
     }
@@ -129,8 +128,7 @@ impl Plan {
         self.holds = record::holds(versions.current.state);
         // Leave out the holds that belong to a record, or that become a reinstated order.
         let changed = families.iter().flatten().map(|(_, record)| record);
-        let records = versions.current.records.values().chain(changed.clone());
-        for (hold, _) in records.flat_map(|it| &it.hold) {
+        for (hold, _) in versions.current.records.values().chain(changed.clone()).flat_map(|it| &it.hold) {
             self.holds.remove(&hold.id);
         }
         for (_, order) in changed.flat_map(|it| &it.order) {
@@ -139,9 +137,7 @@ impl Plan {
                 self.holds.remove(&order.hold);
             }
         }
-        let refused = self.report.unfit.keys();
-        let refused = refused.map(|id| versions.get(*id));
-        let refused = refused.flat_map(|[_, recorded, _]| &recorded.order);
+        let refused = self.report.unfit.keys().map(|id| versions.get(*id)).flat_map(|[_, recorded, _]| &recorded.order);
         let needed: BTreeSet<HoldId> = refused.map(|(_, order)| order.hold).collect();
         self.report.released.clear();
         // A hold that is unchanged since the restore takes its recorded state, or is released if it has none.
@@ -291,8 +287,7 @@ fn merge_record(sides: [&Record; 3], uses_recorded_payment: bool, is_backup_ahea
         let gifts = tickets.map(|it| it.map_or((None, false), |it| (it.recipient, it.is_given)));
         (ticket.recipient, ticket.is_given) = merge_value(gifts);
         for scan in &later.scans {
-            let mut scans = ticket.scans.iter();
-            if !scans.any(|it| (it.id, &it.gate) == (scan.id, &scan.gate)) {
+            if !ticket.scans.iter().any(|it| (it.id, &it.gate) == (scan.id, &scan.gate)) {
                 let after = ticket.scans.partition_point(|it| it.at_ms <= scan.at_ms);
                 ticket.scans.insert(after, scan.clone());
             }

@@ -17,6 +17,7 @@ use onsale_domain::orders::TicketRecord;
 use onsale_domain::orders::season_part::{PURCHASE_ROUND, Season};
 use onsale_domain::sale::after_sale::AfterSaleRecord;
 use onsale_domain::sale::state::SaleState;
+use onsale_map::CollectMap as _;
 use sha2::{Digest as _, Sha256};
 
 /// The pseudo-order that holds the ledger postings without an order.
@@ -155,9 +156,9 @@ pub(crate) fn merge_value<T: PartialEq>([base, recorded, current]: [T; 3]) -> T 
 }
 
 pub fn holds(state: &SaleState) -> BTreeMap<HoldId, PricedHold> {
-    let mut prices: BTreeMap<_, _> = state.prices.of_holds.iter().cloned().collect();
+    let mut prices = state.prices.of_holds.iter().cloned().collect_map();
     let priced = |hold: &Hold| (hold.id, (hold.clone(), prices.remove(&hold.id)));
-    state.holds.iter().map(priced).collect()
+    state.holds.iter().map(priced).collect_map()
 }
 
 pub(crate) fn records_by_order(state: &SaleState, recorded: &SaleState) -> Records {
@@ -289,8 +290,7 @@ impl Record {
     /// Returns the postings that the other record lacks, whatever their times.
     pub(crate) fn postings_missing_from(&self, other: &Record) -> Vec<(usize, Posting)> {
         let key = |posting: &Posting| {
-            let legs = posting.legs.iter();
-            let legs = legs.map(|leg| (leg.account, leg.currency, leg.amount));
+            let legs = posting.legs.iter().map(|leg| (leg.account, leg.currency, leg.amount));
             (posting.cause, legs.collect::<Vec<_>>())
         };
         // Equal postings are paired one to one. If this record has three equal refunds and the other has two, the third
@@ -317,8 +317,7 @@ impl Record {
         reported.stage == Stage::Unknown
             && payment.stage != Stage::Unknown
             && reported.charges.iter().all(|charge| {
-                let mut charges = payment.charges.iter();
-                let is_known = charges.any(|it| it.reference == charge.reference);
+                let is_known = payment.charges.iter().any(|it| it.reference == charge.reference);
                 charge.disposition == ChargeDisposition::Unmatched && (is_known || payment.is_open)
             })
     }
@@ -332,8 +331,7 @@ impl Record {
     /// Returns the places that it has bought or holds.
     pub fn seats(&self) -> impl Iterator<Item = &SeatRun> {
         // A cancelled order still lists its seats, but no longer occupies them.
-        let sold = self.order.iter().filter(|_| !self.is_cancelled());
-        let sold = sold.flat_map(|(_, order)| order.seats.as_slice());
+        let sold = self.order.iter().filter(|_| !self.is_cancelled()).flat_map(|(_, order)| order.seats.as_slice());
         let sold = sold.chain(self.after_sale.iter().flat_map(AfterSaleRecord::occupied));
         sold.chain(self.hold.iter().flat_map(|(hold, _)| hold.seats.as_slice()))
     }
@@ -352,7 +350,6 @@ impl Record {
             let notes = reversals.filter_map(|it| it.note.as_mut());
             customers.chain(&mut record.contact).chain(notes)
         });
-        let tickets = self.tickets.values_mut();
-        contact.chain(tickets.flat_map(|it| it.holder.iter_mut().chain(&mut it.recipient)))
+        contact.chain(self.tickets.values_mut().flat_map(|it| it.holder.iter_mut().chain(&mut it.recipient)))
     }
 }

@@ -40,11 +40,10 @@ impl Occupancy {
                 bits(run).for_each(|(word, bit)| blocked[word] &= !bit);
             }
         }
-        let records = versions.current.records.iter();
-        let unchanged = records.filter(|(id, _)| !changed.contains(id));
+        let unchanged = versions.current.records.iter().filter(|(id, _)| !changed.contains(id));
         let held = holds.values().flat_map(|(hold, _)| hold.seats.as_slice());
         for run in unchanged.flat_map(|(_, record)| record.seats()).chain(held) {
-            occupy(&mut planes, run, true);
+            occupy(&mut planes, run, Taken::Sold);
         }
         Occupancy(planes)
     }
@@ -63,7 +62,7 @@ impl Occupancy {
                 if !is_available {
                     return Err((*id, "has seats that are now held, sold or blocked".into()));
                 }
-                occupy(&mut self.0, run, true);
+                occupy(&mut self.0, run, Taken::Sold);
             }
         }
         Ok(())
@@ -73,19 +72,17 @@ impl Occupancy {
 /// Recomputes a state's planes and purposes from its holds and orders.
 pub(crate) fn rebuild_planes(state: &mut SaleState) {
     let mut planes = cleared(&state.planes);
-    let orders = state.orders.iter();
-    let paid = orders.filter(|order| order.state == OrderState::Paid);
-    // The flag says whether the seats count as sold (true) or held (false).
-    let held = state.holds.iter().map(|hold| (&hold.seats, false));
-    for (seats, is_sold) in paid.map(|order| (&order.seats, true)).chain(held) {
+    let paid = state.orders.iter().filter(|order| order.state == OrderState::Paid);
+    let held = state.holds.iter().map(|hold| (&hold.seats, Taken::Held));
+    for (seats, taken) in paid.map(|order| (&order.seats, Taken::Sold)).chain(held) {
         for run in seats.as_slice() {
-            occupy(&mut planes, run, is_sold);
+            occupy(&mut planes, run, taken);
         }
     }
     // After-sale records can occupy further places, which count as sold.
     let records = state.after_sale.iter().flat_map(|it| &it.records);
     for run in records.flat_map(|(_, record)| record.occupied()) {
-        occupy(&mut planes, run, true);
+        occupy(&mut planes, run, Taken::Sold);
     }
     for purpose in &mut state.purposes {
         for run in std::mem::take(&mut purpose.seats) {
@@ -153,7 +150,14 @@ pub(crate) fn cleared(planes: &[SectionPlanes]) -> Vec<SectionPlanes> {
     planes
 }
 
-fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, is_sold: bool) {
+#[derive(Clone, Copy, PartialEq)]
+enum Taken {
+    Held,
+    Sold,
+}
+
+fn occupy(planes: &mut [SectionPlanes], run: &SeatRun, taken: Taken) {
+    let is_sold = taken == Taken::Sold;
     match &mut planes[usize::from(run.section)] {
         General { held, sold, .. } => *(if is_sold { sold } else { held }) += u32::from(run.count),
         Seated { held, sold, blocked, .. } => {

@@ -71,8 +71,7 @@ pub fn rewind(base: &mut Extensions, last: &Extensions, undone: &mut UndoneChang
         // Undone with the records that they date.
         clock_offsets: _,
     } = base;
-    let mut later_holders = last.holders.records.iter().skip(holders.records.len());
-    let has_override = later_holders.any(|it| it.is_override);
+    let has_override = last.holders.records.iter().skip(holders.records.len()).any(|it| it.is_override);
     undone.record_if_changed("holders of accounts", has_override);
     undone.list_and_pause("shared promo codes", shares.may_offer_more(&last.shares));
     if let Some(later) = &last.memberships {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use onsale_map::{GroupId, ROOT_GROUP};
+use onsale_map::{CollectMap as _, GroupId, ROOT_GROUP};
 
 use super::plain_objects::PlainObjects;
 use super::{ErrorLog, Shared};
@@ -124,13 +124,11 @@ impl GroupState {
     /// Deletes the chunks that have been contained in a merged one for more than `GRACE_PASSES`.
     fn delete_contained(&mut self, shared: &Shared, group: GroupId, history: &History) -> anyhow::Result<()> {
         let outer = BTreeSet::from_iter(history.outer_chunks().into_iter().map(|(it, _)| it));
-        let contained = history.chunks.iter().map(|(chunk, _)| *chunk);
-        let contained = contained.filter(|chunk| !outer.contains(chunk));
+        let contained = history.chunks.iter().map(|(chunk, _)| *chunk).filter(|chunk| !outer.contains(chunk));
         // Count this pass for each contained chunk. Rebuilding the map forgets those that are gone or needed again.
         let passes = |chunk| self.contained.get(&chunk).map_or(1, |passes| passes + 1);
-        self.contained = contained.map(|chunk| (chunk, passes(chunk))).collect();
-        let contained = self.contained.iter();
-        let due = contained.filter(|(_, passes)| **passes > GRACE_PASSES);
+        self.contained = contained.map(|chunk| (chunk, passes(chunk))).collect_map();
+        let due = self.contained.iter().filter(|(_, passes)| **passes > GRACE_PASSES);
         let due: Vec<Chunk> = due.map(|(chunk, _)| *chunk).collect();
         if due.is_empty() {
             return Ok(());
@@ -138,8 +136,8 @@ impl GroupState {
         // The merged chunks are about to become the only copies, so they are verified first.
         let contains = |outer: &Chunk| due.iter().any(|chunk| outer.first <= chunk.first && chunk.last <= outer.last);
         for chunk in outer.iter().filter(|chunk| contains(chunk)) {
-            let read = crate::read_ahead::read_chunk(&shared.store, group, *chunk);
-            read.inspect_err(|error| self.record_damage(error))?;
+            crate::read_ahead::read_chunk(&shared.store, group, *chunk)
+                .inspect_err(|error| self.record_damage(error))?;
         }
         shared.verify_claim(&shared.claim()?)?;
         let names = Vec::from_iter(due.iter().map(|chunk| Object::Chunk(*chunk).name(group)));

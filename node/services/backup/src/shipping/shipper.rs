@@ -18,8 +18,9 @@ use onsale_cluster::machine::Committed;
 use onsale_cluster::node::LogPiece;
 use onsale_log::v1::{BackupChunk, BackupDigest, BackupEntry, BackupMark};
 use onsale_map::{GroupId, ROOT_GROUP};
+use onsale_units::lock;
 
-use super::{Shared, lock};
+use super::Shared;
 use crate::claim::Claim;
 use crate::layout::{self, BaseSnapshot, Chunk, Damage, Mark, Object};
 use crate::read_ahead::read_chunk;
@@ -148,8 +149,7 @@ impl Shipper {
         let next = start.map_or(0, |start| start.end);
         let beginning = BaseSnapshot { index: 0, at_ms: claim.started_ms() };
         let base = start.and_then(|start| start.base).unwrap_or(beginning);
-        let since = history.chunks.iter();
-        let since = since.filter(|(chunk, _)| chunk.last > base.index);
+        let since = history.chunks.iter().filter(|(chunk, _)| chunk.last > base.index);
         Ok(Some(Cursor {
             next,
             proved_at: None,
@@ -316,8 +316,7 @@ impl Shipper {
     }
 
     fn status(&self) -> anyhow::Result<GroupStatus> {
-        let mut all = self.shared.cluster.status().into_iter();
-        let status = all.find(|status| status.group == self.group);
+        let status = self.shared.cluster.status().into_iter().find(|status| status.group == self.group);
         status.context("the group is no longer on this node")
     }
 }

@@ -6,8 +6,9 @@ use std::time::Instant;
 use bytes::Bytes;
 use onsale_cluster::machine::Committed;
 use onsale_map::ROOT_GROUP;
+use onsale_units::lock;
 
-use super::{Shared, lock};
+use super::Shared;
 use crate::claim::Claim;
 use crate::layout::{REPAIRS, UPLOADS};
 use crate::uploads::{added_by, list, object_name, prune, read};

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use anyhow::{Context as _, anyhow, ensure};
 use bytes::Bytes;
-use futures::TryStreamExt as _;
+use futures::{FutureExt as _, TryStreamExt as _};
 use object_store::aws::{AmazonS3, AmazonS3Builder, AmazonS3ConfigKey, Checksum};
 use object_store::path::Path;
 use object_store::{ClientOptions, Error, ObjectStore as _, ObjectStoreExt as _, PutMode, RetryConfig};
@@ -133,6 +133,11 @@ impl Bucket {
         Path::from_iter(self.prefix.parts().chain(name.split('/').map(Into::into)))
     }
 
+    fn top_level(&self) -> anyhow::Result<object_store::ListResult> {
+        let prefix = self.prefix.clone();
+        self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })
+    }
+
     /// Writes an object, and finds out whether the store needs a checksum. Stores word that refusal differently, so
     /// any bad request is repeated with one.
     fn write(&self, name: &str, bytes: &Bytes, replace: bool) -> anyhow::Result<()> {
@@ -168,14 +173,16 @@ impl Bucket {
     {
         static RUNTIME: OnceLock<std::io::Result<Runtime>> = OnceLock::new();
         let runtime = RUNTIME.get_or_init(|| {
-            let mut builder = tokio::runtime::Builder::new_multi_thread();
-            builder.worker_threads(2).thread_name("backup-store");
-            builder.enable_all().build()
+            tokio::runtime::Builder::new_multi_thread()
+                .worker_threads(2)
+                .thread_name("backup-store")
+                .enable_all()
+                .build()
         });
         let runtime = runtime.as_ref().map_err(|error| anyhow!("{error}"))?;
         let (reply, response) = mpsc::sync_channel(1);
         let request = request(Arc::clone(&self.client));
-        let task = runtime.spawn(async move { reply.send(request.await).is_ok() });
+        let task = runtime.spawn(async move { reply.send(request.await).is_ok() }.boxed());
         let response = response.recv_timeout(timeout);
         task.abort();
         Ok(response.context("the object store did not respond")??)
@@ -196,8 +203,7 @@ fn with_credentials(
         return Ok(builder);
     }
     let (id, secret, token) = if config.access_key_id.is_empty() {
-        let keys = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY"));
-        let (id, secret) = keys.context(
+        let (id, secret) = variable("AWS_ACCESS_KEY_ID").zip(variable("AWS_SECRET_ACCESS_KEY")).context(
             "the object store needs credentials. Set backup.access_key_id and \
              backup.secret_access_key, or AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or \
              backup.use_role",
@@ -279,17 +285,12 @@ impl Backend for Bucket {
     }
 
     fn dirs(&self) -> anyhow::Result<Vec<String>> {
-        let prefix = self.prefix.clone();
-        let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
-        let names = listing.common_prefixes.iter().filter_map(Path::filename);
-        Ok(names.map(str::to_owned).collect())
+        Ok(self.top_level()?.common_prefixes.iter().filter_map(Path::filename).map(str::to_owned).collect())
     }
 
     fn has_top_level_objects(&self) -> anyhow::Result<bool> {
-        let prefix = self.prefix.clone();
-        let listing = self.run(TIMEOUT, |client| async move { client.list_with_delimiter(Some(&prefix)).await })?;
         // A provider's console shows an empty directory by creating an object with the directory's own name.
-        Ok(listing.objects.iter().any(|it| it.location != self.prefix))
+        Ok(self.top_level()?.objects.iter().any(|it| it.location != self.prefix))
     }
 
     fn connection(&self) -> BackupConfig {

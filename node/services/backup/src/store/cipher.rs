@@ -74,8 +74,7 @@ impl Cipher {
     pub fn decrypt(&self, name: &str, object: &[u8]) -> Option<Bytes> {
         let (nonce, body) = object.get(Format::of(object).header().len()..)?.split_first_chunk()?;
         let (nonce, mut body) = (Nonce::assume_unique_for_key(*nonce), body.to_vec());
-        let plaintext = self.0.open_in_place(nonce, Aad::from(name), &mut body);
-        let length = plaintext.ok()?.len();
+        let length = self.0.open_in_place(nonce, Aad::from(name), &mut body).ok()?.len();
         body.truncate(length);
         Some(body.into())
     }

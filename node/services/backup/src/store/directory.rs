@@ -28,14 +28,11 @@ impl Backend for Directory {
         let path = self.0.join(name);
         let dir = path.parent().unwrap_or(&self.0);
         if !dir.is_dir() {
-            let mut builder = fs::DirBuilder::new();
-            builder.recursive(true).mode(0o700).create(dir)?;
+            fs::DirBuilder::new().recursive(true).mode(0o700).create(dir)?;
             sync(&dir.join(".."))?;
         }
         let draft = dir.join(format!("{DRAFT}{:x}", u64::from_le_bytes(random()?)));
-        let mut options = fs::OpenOptions::new();
-        options.write(true).create_new(true).mode(0o600);
-        let mut file = options.open(&draft)?;
+        let mut file = fs::OpenOptions::new().write(true).create_new(true).mode(0o600).open(&draft)?;
         let written = file.write_all(&bytes).and_then(|()| file.sync_all());
         let result = written.and_then(|()| {
             if replace {
@@ -70,8 +67,7 @@ impl Backend for Directory {
     }
 
     fn dirs(&self) -> anyhow::Result<Vec<String>> {
-        let items = items(&self.0, "")?.into_iter();
-        let dirs = items.filter(|(_, metadata)| metadata.is_dir());
+        let dirs = items(&self.0, "")?.into_iter().filter(|(_, metadata)| metadata.is_dir());
         Ok(dirs.map(|(name, _)| name).collect())
     }
 

@@ -6,11 +6,12 @@
 //! object `cluster`, keeps the format in which the backup began.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use anyhow::{Context as _, bail};
 use bytes::Bytes;
 use onsale_api::master_key::key_name;
+use onsale_units::lock;
 
 use super::cipher::{Cipher, Format};
 use super::{Backend, Store};
@@ -52,10 +53,6 @@ pub(super) struct MasterKeys {
     published: Mutex<BTreeSet<(Arc<str>, u64)>>,
 }
 
-fn lock<T>(mutex: &Mutex<T>) -> std::sync::MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
-}
-
 impl Store {
     /// Lets the store use the master keys. Without them, a store that has no key of its own is plain.
     pub fn with_master_keys(self, source: Arc<dyn MasterKeySource>) -> Store {
@@ -91,7 +88,7 @@ impl Store {
 
     /// Replaces a plain object with an encrypted one.
     pub(crate) fn encrypt_in_place(&self, name: &str) -> anyhow::Result<()> {
-        let object = self.backend.get(name).with_context(|| format!("cannot read {self}/{name}"))?;
+        let object = self.get_plain(name)?;
         object.filter(|it| Format::of(it) == Format::Plain).map_or(Ok(()), |plain| self.put(name, plain))
     }
 
@@ -205,7 +202,8 @@ impl MasterKeys {
     }
 
     /// Stores the retired keys under the current one, so that it alone opens the whole backup. Returns its cipher.
-    fn publish(&self, store: &Store, (id, key): &DerivedKey, retired: &[DerivedKey]) -> anyhow::Result<Arc<Cipher>> {
+    fn publish(&self, store: &Store, current: &DerivedKey, retired: &[DerivedKey]) -> anyhow::Result<Arc<Cipher>> {
+        let (id, key) = current;
         let (cipher, entry) = (Cipher::new(key)?, (Arc::clone(&store.location), *id));
         if !retired.is_empty() && !lock(&self.published).contains(&entry) {
             let bytes = Vec::from_iter(retired.iter().flat_map(|(id, key)| id.to_be_bytes().into_iter().chain(*key)));

@@ -18,8 +18,7 @@ pub(super) struct Connector(reqwest::Client);
 
 impl Connector {
     pub fn new(endpoint: &str, filter: AddressFilter) -> anyhow::Result<Connector> {
-        let url = reqwest::Url::parse(endpoint);
-        let url = url.with_context(|| format!("{endpoint:?} is not a valid endpoint"))?;
+        let url = reqwest::Url::parse(endpoint).with_context(|| format!("{endpoint:?} is not a valid endpoint"))?;
         // The client asks no resolver about an IP address, in any notation.
         if url.domain().is_none() {
             filter(url.as_str()).map_err(anyhow::Error::msg)?;

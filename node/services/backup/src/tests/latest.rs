@@ -105,7 +105,7 @@ async fn reissue_of_an_older_season_ticket_outlasts_lost_data_and_a_deleted_firs
     });
     let relay = |sales: &mut [Sale; 3], deleted: u64| {
         for from in (0..3).cycle().take(12) {
-            for batch in Vec::from_iter(sales[from].deliveries(SaleId(from as u64 + 1))) {
+            for batch in Vec::from_iter(sales[from].protocol().deliveries(SaleId(from as u64 + 1))) {
                 let is_gone = batch.to.0 == deleted;
                 if !is_gone {
                     apply(&mut sales[batch.to.0 as usize - 1], PartnerId(0), batch.delivery().into());

@@ -27,8 +27,9 @@ use onsale_map::level::HIGHEST;
 use super::Fixture;
 use super::carry_over::{POINT_MS, START_MS, creation};
 use crate::carry_over::{apply, prepare};
-use crate::converge::events::{Groups, advance_clock};
+use crate::converge::events::advance_clock;
 use crate::converge::{resolve_sales, settle_restore_point};
+use crate::cut::Groups;
 use crate::cut::{RestoreState, unpack};
 use crate::organisers;
 use crate::reapply::{Choices, Recording};
@@ -99,7 +100,7 @@ fn unpack_all<'a>(groups: impl IntoIterator<Item = &'a log::GroupSnapshot>) -> S
 
 /// Delivers all messages, and returns the state after each step.
 fn deliver_all(sales: &mut Sales) -> Vec<Groups> {
-    let next = |sales: &Sales| sales.iter().find_map(|(id, it)| it.deliveries(*id).next());
+    let next = |sales: &Sales| sales.iter().find_map(|(id, it)| it.protocol().deliveries(*id).next());
     let mut states = Vec::new();
     while let Some(batch) = next(sales) {
         run(sales.get_mut(&batch.to).unwrap(), batch.delivery());

@@ -15,6 +15,7 @@ use onsale_engine::customers::Customers;
 use onsale_engine::privacy::Decryptor;
 use onsale_engine::routing::ClusterRouter;
 use onsale_post::{Adapter, Cause, DeliveryError, DestinationConfig, EmailSection, Notification, PayloadKind};
+use onsale_units::lock;
 use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
@@ -25,7 +26,6 @@ use super::window::{Claim, Slot, Window};
 use super::{basket, invoices, threads};
 use crate::context::RenderContext;
 use crate::links::OwnShop;
-use crate::lock::lock;
 use crate::messages::{Draft, format_for};
 
 /// How many events can call a webhook at once, if each uses one connection.
@@ -47,10 +47,10 @@ pub struct Destination {
     last_error: Mutex<String>,
 }
 
-pub type MakeContext = Box<dyn FnOnce() -> anyhow::Result<RenderContext> + Send>;
+pub(crate) type MakeContext = Box<dyn FnOnce() -> anyhow::Result<RenderContext> + Send>;
 
 /// The state that all attempts for one event share.
-pub struct EventState {
+pub(crate) struct EventState {
     pub sale: SaleHandle,
     /// How many times the test sale had been reset. A further reset makes its messages obsolete.
     pub resets: u32,
@@ -70,7 +70,7 @@ pub struct EventState {
 }
 
 /// The outcome of an attempt, the command that stores the receiver's reference, and a delivered message's slot.
-pub type AttemptResult = (Outcome, Option<Service>, Option<Slot>);
+pub(crate) type AttemptResult = (Outcome, Option<Service>, Option<Slot>);
 
 /// Returns whether a destination is a webhook or a directory, which a program reads.
 pub fn is_webhook(config: &DestinationConfig) -> bool {
@@ -78,6 +78,10 @@ pub fn is_webhook(config: &DestinationConfig) -> bool {
 }
 
 impl EventState {
+    fn decrypt(&self, draft: &mut Draft) -> Result<(), DeliveryError> {
+        draft.decrypt(&self.decryptor).map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))
+    }
+
     /// Makes sure that the document of an outbox entry has its number.
     async fn file_invoice(&self, index: u32) -> anyhow::Result<()> {
         let customers = Customers::of(&*self.router).ok_or_else(|| anyhow::anyhow!("the node is starting"))?;
@@ -91,7 +95,12 @@ impl EventState {
 }
 
 impl Destination {
-    pub fn new((config, adapter): onsale_post::Destination, breaker: Breaker, metrics: DeliveryMetrics) -> Destination {
+    pub(crate) fn new(
+        config: DestinationConfig,
+        adapter: Arc<dyn Adapter>,
+        breaker: Breaker,
+        metrics: DeliveryMetrics,
+    ) -> Destination {
         let min = if is_webhook(&config) { EVENTS_MAX } else { 1 };
         Destination {
             connections: Arc::new(Semaphore::new(config.connections().max(min))),
@@ -107,7 +116,7 @@ impl Destination {
         }
     }
 
-    pub async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job, claim: Claim) -> AttemptResult {
+    pub(crate) async fn attempt(self: Arc<Self>, event: Arc<EventState>, job: Job, claim: Claim) -> AttemptResult {
         let event_id = event.sale.id().0;
         match Arc::clone(&self).start(event, job, claim).await {
             Ok(result) => result,
@@ -180,8 +189,7 @@ impl Destination {
         let Some(basket) = draft.basket.clone().filter(|_| draft.order().is_some()) else {
             return Ok(Vec::new());
         };
-        let result = draft.decrypt(&event.decryptor);
-        result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
+        event.decrypt(draft)?;
         let sections = event.sections.collect(&basket, &draft.to.mail, !is_webhook(&self.config));
         // Another event's outage delays only this message.
         sections.await.map_err(|error| DeliveryError::Deferred { why: format!("{error:#}").into(), after: None })
@@ -198,8 +206,7 @@ impl Destination {
     ) -> Result<AttemptResult, DeliveryError> {
         draft.has_stable_id |= event.follows_takeover;
         let context = event.context.as_ref().map_err(unavailable)?;
-        let result = draft.decrypt(&event.decryptor);
-        result.map_err(|reason| unavailable(onsale_api::rejection::explanation(reason)))?;
+        event.decrypt(draft)?;
         draft.renew_link(event.own_shop.as_ref(), &event.router, context.event_id);
         let mut message = draft.render(context, &self.config, previous);
         drop(rendering);
@@ -309,13 +316,13 @@ impl Destination {
     }
 
     /// Records an open circuit breaker as the last error, unless a failure opened it.
-    pub fn record_open_breaker(&self) {
+    pub(crate) fn record_open_breaker(&self) {
         if self.breaker.failures() == 0 && !self.breaker.is_disabled() {
             *lock(&self.last_error) = "an operator has opened its circuit breaker".into();
         }
     }
 
-    pub fn record_error(&self, event_id: u64, reason: String) {
+    pub(crate) fn record_error(&self, event_id: u64, reason: String) {
         tracing::warn!(destination = self.config.name, event_id, why = reason, "a notification could not be delivered");
         *lock(&self.last_error) = reason;
     }

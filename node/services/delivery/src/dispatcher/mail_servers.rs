@@ -10,11 +10,10 @@ use onsale_engine::master_key::mail_context;
 use onsale_engine::routing::Router as _;
 use onsale_log::v1::{MailSecurity, PutMailServer};
 use onsale_post::{Adapter, MailServer, OAuthConfig, Security};
-use onsale_units::Message;
+use onsale_units::{Message, lock};
 
 use super::destination::Destination;
 use super::{Dispatcher, NO_SERVER};
-use crate::lock::lock;
 
 /// The name by which every event knows its organiser's server. No configuration can use this name.
 pub const STORED_SERVER: &str = "console.email";
@@ -53,8 +52,8 @@ impl Dispatcher {
         cache.retain(|owner, (old, _)| self.stored_server(owner).as_ref() == Some(&*old));
         // It gets its own breaker, so that its failures affect neither other organisers nor corrected settings.
         let breaker = Breakers::default().get_or_create(Kind::Post, STORED_SERVER);
-        let adapter = self.open_server(&server)?;
-        let destination = Arc::new(Destination::new(adapter, breaker, self.metrics.clone()));
+        let (config, adapter) = self.open_server(&server)?;
+        let destination = Arc::new(Destination::new(config, adapter, breaker, self.metrics.clone()));
         cache.insert(server.organiser.clone(), (server, Arc::clone(&destination)));
         Ok(destination)
     }

@@ -14,10 +14,10 @@ use onsale_engine::notifier::{NotQueued, Notifications, SignInEmail};
 use onsale_engine::profile::Profile;
 use onsale_log::peer::v1::{RenderSectionRequest, RenderSectionResponse};
 use onsale_post::{DeliveryError, Details, Notice, NoticeKind, Notification, Organiser, PayloadKind};
+use onsale_units::lock;
 
 use super::destination::SIGN_INS_MAX;
 use super::{Dispatcher, NO_SERVER};
-use crate::lock::lock;
 
 const PER_MAILBOX_AND_HOUR: u32 = 20;
 /// What an email costs of the reserve, which thus allows one every 15 minutes.

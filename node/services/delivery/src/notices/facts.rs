@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_api::prices::price_message;
+use onsale_api::sets::set_of;
 use onsale_core::ids::OrderId;
 use onsale_core::order::Order;
 use onsale_core::outcome::{SeatRun, SeatRuns};
@@ -224,7 +225,7 @@ impl Occasion {
 /// Returns `None` unless one of the tickets is a valid pass with a cancelled day.
 fn shortened_passes(sale: &Sale, tickets: impl IntoIterator<Item = Ticket>) -> Option<Occasion> {
     let sections = tickets.into_iter().map(|it| it.place.section);
-    let days = BTreeSet::from_iter(sections.flat_map(|it| sale.cancelled_days(it)));
+    let days = set_of(sections.flat_map(|it| sale.cancelled_days(it)));
     (!days.is_empty()).then_some(Occasion::PassShortened(days))
 }
 
@@ -500,7 +501,7 @@ fn own_starts_of(sale: &Sale, seats: &SeatRuns) -> BTreeSet<(u16, u64)> {
     let first_legs = transport_line.map(|_| sale.primary_places(seats));
     let runs = first_legs.as_ref().unwrap_or(seats).as_slice();
     let start = |section| Some((section, sale.product(section).starts_ms?));
-    let sections = BTreeSet::from_iter(runs.iter().map(|run| run.section));
+    let sections = set_of(runs.iter().map(|run| run.section));
     sections.into_iter().filter_map(start).collect()
 }
 

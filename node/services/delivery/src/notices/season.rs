@@ -47,8 +47,7 @@ impl Writer<'_> {
 
     /// Only the first event knows which dates a season ticket has.
     fn season_dates(&self) -> Vec<String> {
-        let events = self.context.season.events.iter();
-        let dates = events.filter(|it| self.facts.season.event_ids.contains(&it.event_id));
+        let dates = self.context.season.events.iter().filter(|it| self.facts.season.event_ids.contains(&it.event_id));
         Vec::from_iter(dates.filter_map(|event| {
             let date = self.date("date.short", event.starts_at_ms? as u64);
             Some(self.language.labelled(&date, event.title(self.tag)))

@@ -138,8 +138,7 @@ impl Writer<'_> {
             starts_at_ms: visit.starts_ms,
             ends_at_ms: visit.end_ms(),
         });
-        let last_move = self.context.performance.last_move.as_ref();
-        let reschedule_count = last_move.map_or(0, |last| last.number);
+        let reschedule_count = self.context.performance.last_move.as_ref().map_or(0, |last| last.number);
         Calendar {
             entries: entries.collect(),
             revision: calendar::revision(reschedule_count, is_cancelled),

@@ -72,8 +72,8 @@ pub(super) async fn read(
                     break 'page;
                 }
             }
-            let room = (limit - entries.len(), (limit * ENTRY_BYTES).saturating_sub(bytes));
-            let read = move |sale: &Sale, start, end| read_event(sale, partner, position, start..end, room);
+            let (count, room) = (limit - entries.len(), (limit * ENTRY_BYTES).saturating_sub(bytes));
+            let read = move |sale: &Sale, start, end| read_event(sale, partner, position, start..end, count, room);
             let Some(part) = sale.read_feed(partner, pass, read).await.map_err(|_| NoLeader)? else {
                 continue;
             };
@@ -110,7 +110,8 @@ fn read_event(
     partner: PartnerId,
     position: GroupPosition,
     span: std::ops::Range<OrderCursor>,
-    (count, mut bytes): (usize, usize),
+    count: usize,
+    mut bytes: usize,
 ) -> AccountPart {
     let mut cursor = OrderCursor { epoch: span.end.epoch, ..span.start };
     if position.epoch == cursor.epoch {

@@ -1,8 +1,7 @@
 //! Summarises an archived event's vault, its store of encrypted personal records (envelopes), so that most searches
 //! need not load the event.
 
-use std::collections::BTreeSet;
-
+use onsale_api::sets::set_of;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
@@ -32,7 +31,7 @@ pub struct VaultSummary {
 
 impl VaultSummary {
     pub fn of(vault: &Vault) -> VaultSummary {
-        let tags: BTreeSet<u32> = vault.tags().map(|tag| tag as u32).collect();
+        let tags = set_of(vault.tags().map(|tag| tag as u32));
         VaultSummary {
             master: vault.master(),
             by_key: Vec::from_iter(vault.counts_by_master_key().clone()),

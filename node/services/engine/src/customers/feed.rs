@@ -4,7 +4,7 @@
 //! after any interruption, and stored events need no separate migration.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use futures::FutureExt as _;
@@ -16,12 +16,13 @@ use onsale_domain::Sale;
 use onsale_domain::command::Service;
 use onsale_domain::customers::{BLOCK_BITS, Block, GetChecksums, GetMirrors, Mirror, Scanned, updates};
 use onsale_map::GroupId;
+use onsale_units::lock;
 use tokio::task::yield_now;
 use tokio::time::sleep;
 
-use super::{Customers, belongs_to, events_by_organiser, key_of, read_failed, run_all};
+use super::{Customers, belongs_to, events_by_organiser, key_of, run_all};
 use crate::archive::ArchiveSummary;
-use crate::routing::Router as _;
+use crate::routing::{Router as _, read_failed};
 
 const INTERVAL: Duration = Duration::from_secs(5);
 /// Unchanged events are compared once in this many rounds, in case their organiser has lost part of its log.
@@ -61,7 +62,7 @@ pub(super) struct Head {
 
 impl Progress {
     fn slots(&self) -> MutexGuard<'_, BTreeMap<SaleId, Slot>> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
@@ -132,10 +133,11 @@ impl Customers {
         missing
     }
 
-    async fn drop_event(&self, organiser: &str, event: SaleId) -> Result<Mirror, FailureReason> {
+    async fn drop_event(&self, organiser: &str, event: SaleId) -> Result<(), FailureReason> {
         let (mirror, known) = self.query(organiser, &GetChecksums { event, first_block: 0 }).await?;
         let blocks = Vec::from_iter(known.keys().map(|&index| Block { index, ..Block::default() }));
-        self.send(organiser, updates(event, (mirror, &known), blocks, 0)).await
+        let (commands, _) = updates(event, mirror, &known, blocks, 0);
+        self.send_all(organiser, commands).await
     }
 
     /// Feeds events that this node leads. One that fails does not stop the others.
@@ -192,7 +194,9 @@ impl Customers {
             let known = Arc::new(known);
             let changed = scan(replica, first_block, &known).await?;
             let blocks = self.decrypt(organiser, event, changed).await.map_err(|_| FailureReason::Forbidden)?;
-            fed.mirror = self.send(organiser, updates(event, (base, &known), blocks, erased)).await?;
+            let (commands, updated) = updates(event, base, &known, blocks, erased);
+            self.send_all(organiser, commands).await?;
+            fed.mirror = updated;
         }
         self.progress.slots().entry(event).or_default().last = Some(fed);
         Ok(())
@@ -215,11 +219,11 @@ impl Customers {
         Ok(blocks)
     }
 
-    async fn send(&self, organiser: &str, (commands, result): (Vec<Service>, Mirror)) -> Result<Mirror, FailureReason> {
+    async fn send_all(&self, organiser: &str, commands: Vec<Service>) -> Result<(), FailureReason> {
         for command in commands {
             self.submit(self.organisers.ensure(organiser).await?, command).await?;
         }
-        Ok(result)
+        Ok(())
     }
 }
 

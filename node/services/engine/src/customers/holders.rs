@@ -4,16 +4,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use bytes::Bytes;
-use futures::FutureExt as _;
-use futures::future::BoxFuture;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_core::ids::SaleId;
 use onsale_core::stored::Stored as _;
 use onsale_domain::customers::mailings::{Events, Filter, Holder, Holders};
 use onsale_domain::customers::{FindContacts, Key, KeyRange, NodeCall};
 
-use super::{Customers, Unavailable, read_failed, retry, run_all};
-use crate::routing::Router as _;
+use super::{Customers, Unavailable, leading_replica, run_all};
+use crate::routing::read_failed;
 
 pub struct FoundHolder {
     pub key: Key,
@@ -75,10 +73,6 @@ impl Customers {
         Ok((all, next))
     }
 
-    fn call_with_retries(&self, event: SaleId, call: NodeCall) -> BoxFuture<'_, Result<Bytes, Unavailable>> {
-        retry(event, move || self.call(event, &call)).boxed()
-    }
-
     pub(super) async fn read_holders(
         &self,
         event: SaleId,
@@ -86,8 +80,7 @@ impl Customers {
         filter: Filter,
         with_envelopes: bool,
     ) -> Result<Bytes, FailureReason> {
-        let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
-        replica.read_barrier().await.map_err(read_failed)?;
+        let replica = leading_replica(&self.router, event).await?;
         // This keeps an archived event in memory, because more reads follow.
         let read = replica.read_now(move |sale, now_ms| sale.ticket_holders(&numbers, &filter, now_ms));
         let mut holders = read.await.map_err(read_failed)?;

@@ -16,11 +16,11 @@ use onsale_domain::holds::buyer_limits::elsewhere::{Demand, Purchase, Usage};
 use onsale_domain::promotions::shared_codes::offers::ListOffers;
 use tokio::time::timeout;
 
-use super::{Customers, Unavailable, address_key, belongs_to, read_failed, run_all};
+use super::{Customers, Unavailable, address_key, belongs_to, leading_replica, run_all};
 use crate::archive::ArchiveSummary;
 use crate::organisers::Freshness;
 use crate::privacy::MasterKeys;
-use crate::routing::Router as _;
+use crate::routing::{Router as _, read_failed};
 
 /// A checkout waits this long to learn of merged addresses. An organiser without a leader must not stop a sale.
 const MERGES_TIMEOUT: Duration = Duration::from_millis(500);
@@ -55,7 +55,7 @@ impl Customers {
             return Ok(None);
         }
         addresses.push(address.to_owned());
-        let demand = self.ask_event::<Option<Demand>>(event.0, NodeCall::Demand { purchase: purchase.clone() });
+        let demand = self.ask_event::<Option<Demand>>(event, NodeCall::Demand { purchase: purchase.clone() });
         let Some(demand) = demand.await? else {
             return Ok(None);
         };
@@ -66,7 +66,7 @@ impl Customers {
 
         let usage_in = |event: SaleId| {
             let inboxes = Vec::from_iter(addresses.iter().map(|it| master.inbox(event.0, it)));
-            self.ask_event::<Usage>(event.0, NodeCall::Usage { purchase: purchase.clone(), inboxes }).boxed()
+            self.ask_event::<Usage>(event, NodeCall::Usage { purchase: purchase.clone(), inboxes }).boxed()
         };
         let mut usage = usage_in(event).await?;
         if let Err(rejection) = demand.check_tickets(&usage) {
@@ -137,8 +137,7 @@ impl Customers {
         purchase: Purchase,
         inboxes: Vec<Inbox>,
     ) -> Result<Bytes, FailureReason> {
-        let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
-        replica.read_barrier().await.map_err(read_failed)?;
+        let replica = leading_replica(&self.router, event).await?;
         let tags = Vec::from_iter(inboxes.iter().flat_map(|it| [it.mailbox, it.mail]));
         // An archived event is loaded only if it may know the person.
         let archived =

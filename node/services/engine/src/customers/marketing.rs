@@ -7,7 +7,6 @@ use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
-use futures::FutureExt as _;
 use futures::future::BoxFuture;
 use onsale_actors::codec::answer::Answer;
 use onsale_api::privacy::Person;
@@ -20,7 +19,7 @@ use onsale_domain::customers::consents::{Consent, GetConsents, Reach, SealedCons
 use onsale_domain::customers::{Key, Lookup, NodeCall, Selection};
 use onsale_domain::orders::vault::{DisclosureKind, Tags};
 
-use super::{Customers, Unavailable, retry};
+use super::{Customers, Unavailable};
 use crate::privacy::MasterKeys;
 use crate::routing::Router as _;
 
@@ -169,7 +168,7 @@ impl Customers {
         let (_, known) = self.find(organiser, Lookup::Keys { keys: vec![key] }, 0).await?;
         if known.is_empty() {
             let call = NodeCall::Feed { organiser: organiser.clone(), events: vec![event], is_quick: true };
-            retry(event, move || self.call(event, &call)).boxed().await?;
+            self.call_with_retries(event, call).await?;
         }
         let sealed = master.encrypt_person(actor.0, source.partner, &opt_in.person);
         let mut envelope = sealed.map_err(|_| Unavailable(actor.0))?;

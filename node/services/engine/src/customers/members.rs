@@ -7,6 +7,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
+use onsale_api::sets::set_of;
 use onsale_core::check_in::Reason;
 use onsale_core::ids::{ChannelId, HoldId, PartnerId, SaleId};
 use onsale_core::rejection::Phase;
@@ -18,11 +19,11 @@ use onsale_domain::promotions::memberships::{Card, CardSelection, CardStatus, Li
 use onsale_tickets::{Claim, EventKey, TicketId};
 
 use super::reads::Words;
-use super::{CONTACTS_MAX, Customers, Unavailable, belongs_to, key_of, read_failed, retry, run_all};
+use super::{CONTACTS_MAX, Customers, Unavailable, belongs_to, key_of, leading_replica, run_all};
 use crate::archive::ArchiveSummary;
 use crate::offer::Offer;
 use crate::privacy::MasterKeys;
-use crate::routing::Router as _;
+use crate::routing::{Router as _, read_failed};
 
 /// The most cards of one class that add to a person's allowance.
 const CARDS_MAX: usize = 100;
@@ -39,11 +40,10 @@ impl Customers {
 
     pub async fn cards(&self, selections: Vec<(SaleId, CardSelection)>) -> Result<Cards, Unavailable> {
         let plans = Vec::from_iter(selections.iter().map(|it| it.0));
-        let reads = Vec::from_iter(
-            selections
-                .into_iter()
-                .map(|(plan, selection)| self.ask::<Option<PlanCards>>(plan, NodeCall::Cards { selection }).boxed()),
-        );
+        let reads =
+            Vec::from_iter(selections.into_iter().map(|(plan, selection)| {
+                self.ask_event::<Option<PlanCards>>(plan, NodeCall::Cards { selection }).boxed()
+            }));
         let (results, mut all) = (run_all(reads).await, Vec::new());
         for (plan, found) in plans.into_iter().zip(results) {
             all.extend(found?.map(|it| (plan, it)));
@@ -52,26 +52,25 @@ impl Customers {
     }
 
     /// Reads a fact about an event at its leader, which may be another node.
-    pub async fn ask_event<T: Stored>(&self, event: u64, call: NodeCall) -> Result<T, Unavailable> {
-        self.ask(SaleId(event), call).await
+    pub async fn ask_event<T: Stored>(&self, event: SaleId, call: NodeCall) -> Result<T, Unavailable> {
+        T::from_bytes(&self.call_with_retries(event, call).await?).ok_or(Unavailable(event.0))
     }
 
     /// Returns the plans that know a barcode or a card number.
     pub async fn cards_with_code(&self, organiser: &str, code: &str) -> Result<Cards, Unavailable> {
-        let selection = CardSelection::Code { text: code.trim().into() };
-        let plans = self.plans(organiser).await?;
-        let selections = Vec::from_iter(plans.into_iter().map(|plan| (plan, selection.clone())));
-        let mut found = self.cards(selections).await?;
+        let mut found = self.cards_in_all_plans(organiser, CardSelection::Code { text: code.trim().into() }).await?;
         found.retain(|(_, it)| it.refusal.is_some() || !it.cards.is_empty());
         Ok(found)
     }
 
     /// Finds cards by words of a name or an email address, or by a phone number.
     pub async fn cards_with_words(&self, organiser: &str, text: &str) -> Result<Cards, Unavailable> {
-        let mut selections = Vec::new();
-        for plan in self.plans(organiser).await? {
-            selections.push((plan, CardSelection::Words { text: text.trim().into() }));
-        }
+        self.cards_in_all_plans(organiser, CardSelection::Words { text: text.trim().into() }).await
+    }
+
+    async fn cards_in_all_plans(&self, organiser: &str, selection: CardSelection) -> Result<Cards, Unavailable> {
+        let plans = self.plans(organiser).await?;
+        let selections = Vec::from_iter(plans.into_iter().map(|plan| (plan, selection.clone())));
         self.cards(selections).await
     }
 
@@ -133,12 +132,7 @@ impl Customers {
         if members.is_empty() {
             return Ok(None);
         }
-        self.ask(event, NodeCall::Benefit { members, channel, hold }).await
-    }
-
-    async fn ask<T: Stored>(&self, event: SaleId, call: NodeCall) -> Result<T, Unavailable> {
-        let bytes = retry(event, move || self.call(event, &call)).boxed().await?;
-        T::from_bytes(&bytes).ok_or(Unavailable(event.0))
+        self.ask_event(event, NodeCall::Benefit { members, channel, hold }).await
     }
 
     pub(super) async fn read_latest(
@@ -146,8 +140,7 @@ impl Customers {
         event: SaleId,
         read: impl FnOnce(&Sale, u64) -> Vec<u8> + Send + 'static,
     ) -> Result<Bytes, FailureReason> {
-        let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
-        replica.read_barrier().await.map_err(read_failed)?;
+        let replica = leading_replica(&self.router, event).await?;
         let bytes = replica.read_or_cached(read, |_: &ArchiveSummary| None).await;
         bytes.map(Bytes::from).map_err(read_failed)
     }
@@ -212,7 +205,7 @@ fn select(
 ) -> Option<PlanCards> {
     let plan = sale.membership_plan()?.clone();
     let (cards, refusal) = match selection {
-        CardSelection::Contacts { numbers } => (sale.cards_of(&BTreeSet::from_iter(numbers), now_ms), None),
+        CardSelection::Contacts { numbers } => (sale.cards_of(&set_of(numbers), now_ms), None),
         CardSelection::Words { text } => {
             let words = Words::new(master?, event.0, &text);
             let owners = words.matches(sale).filter_map(|number| sale.owner_of(number));

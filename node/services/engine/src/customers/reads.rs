@@ -5,16 +5,17 @@ use std::sync::Arc;
 
 use onsale_actors::codec::answer::FailureReason;
 use onsale_api::privacy::Field;
+use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_domain::Sale;
 use onsale_domain::customers::{Contact, Selection, Viewer};
 use onsale_domain::orders::vault::Tag;
 use onsale_units::text::person::Terms;
 
-use super::read_failed;
+use super::leading_replica;
 use crate::archive::ArchiveSummary;
 use crate::privacy::{MasterKeys, PersonSearch};
-use crate::routing::{ClusterRouter, Router as _};
+use crate::routing::{ClusterRouter, Router as _, read_failed};
 
 /// The most people that a search returns from one event.
 const MATCHES_MAX: usize = 100;
@@ -28,8 +29,7 @@ pub(super) async fn read(
     selection: Selection,
     viewer: Option<Viewer>,
 ) -> Result<Vec<Contact>, FailureReason> {
-    let replica = router.replica(event).ok_or(FailureReason::NoLeader)?;
-    replica.read_barrier().await.map_err(read_failed)?;
+    let replica = leading_replica(router, event).await?;
     let search = match &selection {
         Selection::Words { text } => {
             router.master_file().read().ok().map(|master| Arc::new(Words::new(master, event.0, text)))
@@ -66,7 +66,7 @@ impl Words {
         whole.extend([Field::Name, Field::PhoneTail].map(|field| master.tag(event_id, field, text)));
         let words = text.split(|letter: char| letter.is_whitespace() || "@.,".contains(letter)).map(|word| {
             let folded = master.term_tags(event_id, &Terms::new(word)).into_all();
-            BTreeSet::from_iter(folded.chain(master.word_tags(event_id, word)))
+            set_of(folded.chain(master.word_tags(event_id, word)))
         });
         let words = words.filter(|tags| !tags.is_empty()).take(WORDS_MAX).collect();
         Words { whole, words, search: PersonSearch::new(master, event_id, text) }

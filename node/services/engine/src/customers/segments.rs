@@ -2,23 +2,23 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use futures::FutureExt as _;
 use onsale_actors::codec::answer::FailureReason;
 use onsale_core::ids::SaleId;
 use onsale_core::stored::Stored as _;
 use onsale_domain::Sale;
 use onsale_domain::customers::NodeCall;
 use onsale_domain::customers::tags::{Buyers, Rule, Segment, Tag, TagId, TicketFilter};
+use onsale_units::lock;
 use onsale_units::text::fold;
 use tokio::time::Instant;
 
 use super::feed::{Head, read_head};
-use super::{Customers, Unavailable, events_by_organiser, read_failed, retry, run_all};
-use crate::routing::Router as _;
+use super::{Customers, Unavailable, events_by_organiser, leading_replica, run_all};
+use crate::routing::read_failed;
 use crate::seat_names::SeatNames;
 
 /// The orders in one read, during which the event sells nothing.
@@ -38,7 +38,7 @@ pub(super) struct Cache(Mutex<Results>);
 
 impl Cache {
     fn lock(&self) -> MutexGuard<'_, Results> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
@@ -63,7 +63,7 @@ impl Customers {
             if !filters.is_empty() && only.is_none_or(|it| it.contains(&event)) {
                 let call = NodeCall::Buyers { filters, may_be_stale };
                 asked.push((event, indexes));
-                calls.push(retry(event, move || self.call(event, &call)).boxed());
+                calls.push(self.call_with_retries(event, call));
             }
         }
         let answers = run_all(calls).await;
@@ -87,8 +87,7 @@ impl Customers {
         filters: Filters,
         may_be_stale: bool,
     ) -> Result<Bytes, FailureReason> {
-        let replica = self.router.replica(event).ok_or(FailureReason::NoLeader)?;
-        replica.read_barrier().await.map_err(read_failed)?;
+        let replica = leading_replica(&self.router, event).await?;
         let (head, key) = (read_head(&replica).await?, (event, filters));
         let cached = self.buyers.lock().get(&key).cloned();
         if let Some((seen, at, bytes)) = cached

@@ -24,10 +24,10 @@ impl Smoothed {
     /// Returns `None` if there are too few points, or the fit is not finite.
     pub(crate) fn fit(points: &[f64], factors: Factors) -> Option<Smoothed> {
         // The errors from a zero initial state, and what one unit of initial level or trend adds to each.
-        let (from_zero, ..) = factors.run(points.iter().copied(), (0.0, 0.0));
+        let (from_zero, ..) = factors.run(points.iter().copied(), 0.0, 0.0);
         let zeros = || points.iter().map(|_| 0.0);
-        let (by_level, ..) = factors.run(zeros(), (1.0, 0.0));
-        let (by_trend, ..) = factors.run(zeros(), (0.0, 1.0));
+        let (by_level, ..) = factors.run(zeros(), 1.0, 0.0);
+        let (by_trend, ..) = factors.run(zeros(), 0.0, 1.0);
         let dot = |a: &[f64], b: &[f64]| a.iter().zip(b).map(|(a, b)| a * b).sum::<f64>();
         // Dot products of those three series, where `l` stands for the level and `t` for the trend.
         let ll = dot(&by_level, &by_level);
@@ -36,8 +36,8 @@ impl Smoothed {
         let (l, t) = (dot(&by_level, &from_zero), dot(&by_trend, &from_zero));
         // Solves the normal equations by Cramer's rule.
         let determinant = ll * tt - lt * lt;
-        let initial = ((lt * t - tt * l) / determinant, (lt * l - ll * t) / determinant);
-        let (errors, level, trend) = factors.run(points.iter().copied(), initial);
+        let (level, trend) = ((lt * t - tt * l) / determinant, (lt * l - ll * t) / determinant);
+        let (errors, level, trend) = factors.run(points.iter().copied(), level, trend);
         // Fitting the initial level and trend uses up two degrees of freedom.
         let freedom = points.len().checked_sub(2).filter(|free| *free > 0)?;
         let smoothed = Smoothed { factors, level, trend, variance: dot(&errors, &errors) / freedom as f64 };
@@ -56,7 +56,7 @@ impl Smoothed {
 
 impl Factors {
     /// Returns the one-step errors, the final level and the final trend.
-    fn run(self, points: impl Iterator<Item = f64>, (mut level, mut trend): (f64, f64)) -> (Vec<f64>, f64, f64) {
+    fn run(self, points: impl Iterator<Item = f64>, mut level: f64, mut trend: f64) -> (Vec<f64>, f64, f64) {
         let errors = points.map(|point| {
             let error = point - level - trend;
             level += trend + self.level * error;
@@ -95,7 +95,7 @@ mod tests {
         for level in -20..20 {
             for trend in -20..20 {
                 let initial = (f64::from(level) / 2.0, f64::from(trend) / 10.0);
-                let (errors, ..) = FACTORS.run(points.iter().copied(), initial);
+                let (errors, ..) = FACTORS.run(points.iter().copied(), initial.0, initial.1);
                 let squares: f64 = errors.iter().map(|error| error * error).sum();
                 assert!(squares >= best - 1e-9, "{initial:?}");
             }

@@ -3,12 +3,13 @@
 //! leader, and is dropped when leadership moves or the sale ends.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 
 use onsale_actors::sale::SaleStats;
 use onsale_actors::size::Size;
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Phase;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use super::curve::Sample;
@@ -76,7 +77,7 @@ impl Default for ForecastStore {
 
 impl ForecastStore {
     fn entries(&self) -> MutexGuard<'_, BTreeMap<SaleId, Entry>> {
-        self.entries.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.entries)
     }
 
     fn now_ms(&self) -> u64 {

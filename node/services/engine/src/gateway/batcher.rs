@@ -3,12 +3,13 @@
 //! This saves hops to the main runtime and to the sale's leader. A batch never waits for a timer or an earlier batch.
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 
 use bytes::Bytes;
 use onsale_actors::calls::{AnswerReceiver, Calls};
 use onsale_actors::codec::answer::{self, Answer};
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 use tokio::runtime::Handle;
 use tokio::sync::{mpsc, oneshot};
 use tokio::time::{Duration, Instant, timeout_at};
@@ -45,7 +46,7 @@ impl Batcher {
 
     /// Adds a command to the sale's open batch, or starts a new batch with a task that submits it.
     fn add(&self, sale: SaleId, call: Queued) {
-        let mut open = self.open.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut open = lock(&self.open);
         if let Some(Ok(permit)) = open.get(&sale).map(mpsc::Sender::try_reserve) {
             return permit.send(call);
         }

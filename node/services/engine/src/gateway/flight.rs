@@ -280,17 +280,17 @@ impl InFlightBatch {
             if let Some(before) = run.replace(current)
                 && before != current
             {
-                self.record_run(before, calls);
+                self.record_run(before.0, before.1, calls);
                 calls = 0;
             }
             calls += 1;
         }
-        if let Some(last) = run {
-            self.record_run(last, calls);
+        if let Some((command, failure)) = run {
+            self.record_run(command, failure, calls);
         }
     }
 
-    fn record_run(&self, (command, failure): (MetricCategory, Option<u16>), calls: u32) {
+    fn record_run(&self, command: MetricCategory, failure: Option<u16>, calls: u32) {
         let metrics = &self.gateway.inner.metrics;
         metrics.observe_undecided(self.gateway.entry, command, failure, calls);
         // Every BUSY that the caller gets counts, including one from a remote leader.

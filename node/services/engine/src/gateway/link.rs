@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::atomic::{AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use arc_swap::ArcSwap;
@@ -18,6 +18,7 @@ use onsale_log::peer::v1::forward_service_client::ForwardServiceClient;
 use onsale_log::peer::v1::{ForwardAnswers, ForwardBatch, ForwardRequest, ForwardResponse};
 use onsale_map::NodeId;
 use onsale_proto::channel::v1::FailureReason;
+use onsale_units::lock;
 use tokio::sync::mpsc;
 use tokio::time::{Instant, MissedTickBehavior};
 use tokio_stream::wrappers::ReceiverStream;
@@ -71,7 +72,7 @@ impl Links {
     }
 
     fn open(&self, node: NodeId) -> Arc<Link> {
-        let _guard = self.opening.lock().unwrap_or_else(PoisonError::into_inner);
+        let _guard = lock(&self.opening);
         let links = self.links.load_full();
         if let Some(link) = links.get(&node) {
             return link.clone();

@@ -1,9 +1,10 @@
 //! Logs slow batches of partners' sessions, without the calls' content. Slow unary calls are logged by the gRPC layer.
 //! The log is rate-limited, and reports how many lines it suppressed.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::throttle::Throttle;
@@ -35,7 +36,7 @@ impl SlowBatches {
     }
 
     pub fn log(&self, batch: SlowBatch) {
-        let mut throttle = self.throttle.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut throttle = lock(&self.throttle);
         let Some(left_out) = throttle.try_acquire(LINES_PER_SECOND, Instant::now()) else {
             return;
         };

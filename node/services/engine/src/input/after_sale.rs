@@ -63,7 +63,8 @@ impl Violations {
         &mut self,
         request: Option<&DealKind>,
         event_id: u64,
-        (hold_field, hold_id): (&str, &[u8]),
+        hold_field: &str,
+        hold_id: &[u8],
     ) -> (Deal, Option<u128>, u128) {
         let (hold, buyer) = match request {
             Some(DealKind::Resale(resale)) => (None, self.buyer("resale.buyer", &resale.buyer)),
@@ -210,7 +211,7 @@ impl ToRecord for MakeDealRequest {
         let new_order = self.order.clone().unwrap_or_default();
         let order = OrderId(violations.uuid_or("order.order_id", &new_order.order_id, key));
         let (deal, hold, buyer) =
-            violations.deal(self.deal.as_ref(), new_order.event_id, ("order.hold_id", &new_order.hold_id));
+            violations.deal(self.deal.as_ref(), new_order.event_id, "order.hold_id", &new_order.hold_id);
         let reference = PaymentReference::new(self.payment_reference.as_bytes()).unwrap_or_else(|| {
             violations.add("payment_reference", onsale_units::message!("order.bytes", 255));
             PaymentReference::default()

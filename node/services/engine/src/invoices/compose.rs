@@ -61,7 +61,7 @@ pub fn day_number(date: jiff::civil::Date) -> u32 {
 
 /// Returns the ID of the document that follows `earlier` others. After a loss of data, a lost document may have had
 /// that position, so the time of issue is added.
-pub fn document_id((event_id, order): (u64, OrderId), earlier: usize, draft: &Draft, history: History) -> String {
+pub fn document_id(event_id: u64, order: OrderId, earlier: usize, draft: &Draft, history: History) -> String {
     let id = format!("{event_id}-{}-{}", id_text(order.0), earlier + 1);
     if draft.is_legacy || history == History::default() { id } else { format!("{id}.{}", draft.issued_at_ms) }
 }
@@ -137,7 +137,7 @@ impl Composer {
             labels.extend(label.map(|text| (line.item, text)));
         }
         let event_id = self.performance.event_id;
-        let id = document_id((event_id, order.id), earlier.len(), draft, self.history);
+        let id = document_id(event_id, order.id, earlier.len(), draft, self.history);
         let number = if draft.is_legacy {
             id.clone()
         } else if self.is_test {
@@ -186,8 +186,8 @@ impl Composer {
                 // Any node may freeze an invoice, so this uses no node's own language files.
                 static LANGUAGES: LazyLock<onsale_locale::Languages> = LazyLock::new(Default::default);
                 let (texts, event) = (LANGUAGES.find(language), &self.performance);
-                let place = (SeatRef { section, seat }, last_section);
-                let place = event.seat_name(texts, language, &self.seats, &self.tables, place);
+                let place = SeatRef { section, seat };
+                let place = event.seat_name(texts, language, &self.seats, &self.tables, place, last_section);
                 let kind = list.and_then(|it| it.types.get(usize::from(kind?)));
                 let name = kind.map(|it| event.type_name(texts, language, &it.id, &it.names));
                 Some(texts.list(&[name.unwrap_or_default(), place]))

@@ -6,7 +6,6 @@ use std::sync::Arc;
 use bytes::Bytes;
 use onsale_actors::calls::reply_channel;
 use onsale_actors::codec::answer::{self, Answer, FailureReason};
-use onsale_actors::sale::ReadFailure;
 use onsale_actors::sales::CreateFailure;
 use onsale_core::ids::SaleId;
 use onsale_log::peer::v1::actor_service_server::{ActorService, ActorServiceServer};
@@ -21,7 +20,7 @@ use tonic::{Request, Response, Status};
 
 use self::FailureReason::NoLeader;
 use super::{MESSAGE_BYTES_MAX, TIMEOUT};
-use crate::routing::{ClusterRouter, Router as _};
+use crate::routing::{ClusterRouter, Router as _, read_failed};
 
 pub struct ActorServer(Arc<ClusterRouter>);
 
@@ -102,11 +101,7 @@ async fn read(router: &ClusterRouter, id: SaleId, query: OrganiserQuery) -> Resu
         return Err(NoLeader);
     }
     let result = actor.read_now(move |host, now_ms| host.answer(query.number, &query.arguments, now_ms));
-    match result.await {
-        Ok(bytes) => bytes.map(Bytes::from).ok_or(FailureReason::BadRequest),
-        Err(ReadFailure::Frozen) => Err(FailureReason::SaleFrozen),
-        Err(ReadFailure::Stopped | ReadFailure::Unproved(_)) => Err(NoLeader),
-    }
+    result.await.map_err(read_failed)?.map(Bytes::from).ok_or(FailureReason::BadRequest)
 }
 
 async fn confirm_absent(router: &ClusterRouter, id: SaleId) -> Result<(), FailureReason> {

@@ -7,12 +7,13 @@ use std::io::{self, Write as _};
 use std::os::unix::fs::OpenOptionsExt as _;
 use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicBool;
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use anyhow::{Context as _, ensure};
 use onsale_auth::secret::random;
 use onsale_core::rejection::Rejection;
 use onsale_log::v1::Keyring;
+use onsale_units::lock;
 use prost::Message as _;
 
 use super::{MasterKeys, PrivacyConfig};
@@ -190,7 +191,7 @@ impl MasterKeyFile {
     }
 
     fn cache(&self) -> MutexGuard<'_, KeyCache> {
-        self.cache.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.cache)
     }
 
     /// Several nodes on one machine may race here. The hard link publishes exactly one complete file.

@@ -1,20 +1,15 @@
 //! Extends an export or an erasure to the consents and tags that organisers keep.
 
-use std::collections::BTreeSet;
-
 use onsale_api::privacy::{Criterion, Field};
+use onsale_api::sets::set_of;
 use onsale_domain::command::Service;
 use onsale_domain::customers::consents::Reach;
 use onsale_domain::orders::vault::DisclosureKind;
 
 use super::{Findings, Search, SearchFailure};
-use crate::customers::{Customers, Unavailable, address_key, key_of, run_all};
+use crate::customers::{Customers, address_key, key_of, run_all};
 use crate::routing::Router;
 use crate::shops::is_own_shop;
-
-fn unread(Unavailable(actor): Unavailable) -> SearchFailure {
-    SearchFailure::Unread(actor)
-}
 
 impl Search {
     /// Adds the records of the wanted address, or else of the direct matches. Other entries may have a stranger's address.
@@ -44,7 +39,7 @@ impl Search {
         }
         let answers = run_all(reads).await;
         for (organiser, records) in names.into_iter().zip(answers) {
-            let mut records = records.map_err(unread)?;
+            let mut records = records?;
             if let Some(partner) = self.partner {
                 // Like their notes, staff's tags are exported only by staff.
                 records.tags.clear();
@@ -63,7 +58,7 @@ impl Findings {
     pub async fn audit_marketing(&self, router: &dyn Router) -> Result<(), SearchFailure> {
         for organiser in self.marketing.keys() {
             let customers = Customers::of(router).ok_or(SearchFailure::NotReady)?;
-            customers.audit_consents(organiser, DisclosureKind::Export).await.map_err(unread)?;
+            customers.audit_consents(organiser, DisclosureKind::Export).await?;
         }
         Ok(())
     }
@@ -73,8 +68,8 @@ impl Findings {
         let mut count = 0;
         for (organiser, records) in &self.marketing {
             let customers = Customers::of(router).ok_or(SearchFailure::NotReady)?;
-            let keys = Vec::from_iter(BTreeSet::from_iter(records.consents.iter().map(|it| it.key)));
-            customers.run(organiser, Service::EraseConsents { keys }).await.map_err(unread)?;
+            let keys = Vec::from_iter(set_of(records.consents.iter().map(|it| it.key)));
+            customers.run(organiser, Service::EraseConsents { keys }).await?;
             count += records.consents.len() as u32;
         }
         Ok(count)

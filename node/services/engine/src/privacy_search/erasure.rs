@@ -5,6 +5,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use onsale_api::privacy::Criterion;
+use onsale_api::sets::set_of;
 use onsale_domain::command::Service;
 use onsale_domain::orders::vault::Origin;
 use tokio::time::Instant;
@@ -43,7 +44,7 @@ impl Findings {
     async fn paid_meanwhile(&self, router: Arc<dyn Router>) -> Result<Findings, SearchFailure> {
         let identity = |it: &Entry| (it.event_id, it.kept.origin.order(), it.kept.envelope.fingerprint);
         let unpaid = Vec::from_iter(self.entries().filter(|it| matches!(it.kept.origin, Origin::Checkout { .. })));
-        let wanted = BTreeSet::from_iter(unpaid.iter().copied().map(identity));
+        let wanted = set_of(unpaid.iter().copied().map(identity));
         let master = router.master_file().read().ok();
         let direct = Search::new(router, |_| true, None, Instant::now() + SEARCH_TIMEOUT);
         // Answers have no tags, and are found only through their contact.
@@ -70,7 +71,7 @@ impl Findings {
         let mut rounds = rounds(self.entries.keys(), &self.matched);
         let group = |event_id: &u64| group_of(router, *event_id);
         let erased = self.entries.keys().map(|(event_id, _)| group(event_id));
-        let mut covered: BTreeSet<_> = erased.collect();
+        let mut covered = set_of(erased);
         let mut empty = Vec::new();
         for (event_id, has_data) in &self.events {
             if *has_data && covered.insert(group(event_id)) {

@@ -1,17 +1,16 @@
 //! Finds what belongs to the owner of an email address, as `Sale::owner_of` decides it: the purchases that now have
 //! the address, with their attendees and earlier contacts, and nothing of those that were moved to another.
 
-use std::collections::BTreeSet;
-
 use futures::{StreamExt as _, TryStreamExt as _, stream};
 use onsale_api::privacy::{Criterion, Field, Person};
+use onsale_api::sets::set_of;
 use onsale_core::ids::SaleId;
 use onsale_domain::orders::vault::Origin;
 use onsale_log::peer::v1::FoundEnvelope;
 use onsale_map::Indexes;
 
 use super::events::Events;
-use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Search, SearchFailure, check_limit};
+use super::{CONCURRENT_EVENTS, ENTRIES_MAX, Entry, Findings, Requester, Search, SearchFailure, check_limit};
 use crate::routing::Router;
 use crate::{customers, shops};
 
@@ -56,11 +55,16 @@ impl Search {
     }
 
     /// Adds the entries of the customers that staff have merged into the one with this address.
-    pub async fn add_merged(&self, mail: &str, is_staff: bool, findings: &mut Findings) -> Result<(), SearchFailure> {
-        let organisers = BTreeSet::from_iter(findings.entries().filter_map(|it| self.events.organiser(it.event_id)));
+    pub async fn add_merged(
+        &self,
+        mail: &str,
+        requester: Requester,
+        findings: &mut Findings,
+    ) -> Result<(), SearchFailure> {
+        let is_staff = requester == Requester::Staff;
+        let organisers = set_of(findings.entries().filter_map(|it| self.events.organiser(it.event_id)));
         for organiser in organisers {
-            let merged = customers::merged_contacts(&*self.router, organiser, mail, is_staff).await;
-            let merged = merged.map_err(|it| SearchFailure::Unread(it.0))?;
+            let merged = customers::merged_contacts(&*self.router, organiser, mail, is_staff).await?;
             findings.entries.extend(self.of_contacts(&merged).await?.entries);
         }
         Ok(())
@@ -87,14 +91,14 @@ impl Search {
     }
 
     /// Returns everything that an export or an erasure covers for an address.
-    pub async fn find_owned(&self, mail: &str, is_staff: bool) -> Result<Findings, SearchFailure> {
+    pub async fn find_owned(&self, mail: &str, requester: Requester) -> Result<Findings, SearchFailure> {
         let mut findings = self.of_address(mail).await?;
-        self.add_merged(mail, is_staff, &mut findings).await?;
+        self.add_merged(mail, requester, &mut findings).await?;
         // The shop derives its subjects from the address that was first typed, so they prove nothing about an order. They
         // still lead to the names with which a signed-in visitor joined a waiting room.
         let is_match = |it: &Entry| findings.matched.contains(&(it.event_id, it.number));
         let is_trusted = |it: &Entry| {
-            is_staff
+            requester == Requester::Staff
                 && !(may_be_shops(&it.person.subject)
                     && (!it.person.order_url.is_empty() || shops::is_own_shop(self.router.cluster(), it.kept.partner)))
         };
@@ -117,7 +121,7 @@ impl Findings {
     pub async fn scrub_customers(&self, router: &dyn Router, indexes: &mut Indexes) -> Result<(), SearchFailure> {
         let mut actors = Vec::from_iter(self.events.iter().filter_map(|(id, has_data)| has_data.then_some(*id)));
         actors.extend(self.marketing.keys().map(|name| SaleId::of_organiser(name, 0).0));
-        customers::scrub(router, actors, indexes).await.map_err(|it| SearchFailure::Unread(it.0))
+        Ok(customers::scrub(router, actors, indexes).await?)
     }
 }
 

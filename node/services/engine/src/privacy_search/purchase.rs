@@ -6,7 +6,9 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use futures::FutureExt as _;
 use onsale_api::privacy::{Person, normalize};
+use onsale_api::sets::set_of;
 use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
@@ -49,7 +51,7 @@ impl Search {
     pub async fn purchase(&self, event_id: u64, order: OrderId) -> Result<Purchase, SearchFailure> {
         let named = self.read_part(event_id, order, true).await?.ok_or(Rejection::UnknownOrder)?;
         let (_, buyer) = named.contact.clone().ok_or(Rejection::UnknownOrder)?;
-        let mut seen = BTreeSet::from([(SaleId(event_id), order)]);
+        let mut seen = set_of([(SaleId(event_id), order)]);
         let (mut pending, mut parts) = (named.neighbours.clone(), Vec::new());
         while let Some((event, order)) = pending.pop_first() {
             if seen.insert((event, order))
@@ -105,7 +107,7 @@ impl Search {
             with_neighbours,
             ..Default::default()
         };
-        let page = leader::fetch(&*self.router, request, self.deadline).await?;
+        let page = leader::fetch(&*self.router, request, self.deadline).boxed().await?;
         let mut contact = None;
         if let Some((found, master)) = page.envelopes.first().zip(master) {
             let entry = VaultEntry::from_bytes(&found.kept).ok_or(Rejection::NotSealed)?;

@@ -8,10 +8,11 @@
 mod tests;
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_log::peer::v1::Usage;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 /// Pseudo-endpoints for the account-wide limit and for the waiting rooms' shares.
@@ -310,7 +311,7 @@ impl Budget {
     }
 
     fn lock(&self) -> MutexGuard<'_, State> {
-        self.state.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.state)
     }
 }
 

@@ -18,7 +18,8 @@ impl ProviderClient {
     pub async fn changes(
         &self,
         provider: &Provider,
-        (from_s, now_s): (u64, u64),
+        from_s: u64,
+        now_s: u64,
         read: ReadStatement,
     ) -> Result<Changes, Failure> {
         if let Some(real) = provider.live_account() {

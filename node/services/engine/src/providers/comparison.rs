@@ -42,7 +42,8 @@ impl Providers {
     pub fn gaps(
         &self,
         provider: &Provider,
-        (status, reported): (&PaymentStatus, &Charge),
+        status: &PaymentStatus,
+        reported: &Charge,
         record: Option<&ChargeRecord>,
     ) -> Result<Vec<Gap>, WebhookError> {
         let (mut reported, recorded) = (reported.clone(), record.map(|it| &it.charge));

@@ -1,9 +1,10 @@
 //! Detects an account that cannot start payments. The circuit breaker misses this, since a rejected key is a response.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_payments::account::Failure;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 /// A single failure may be specific to its payment.
@@ -17,7 +18,7 @@ pub(super) struct FailedStarts(Mutex<Option<(u32, Instant)>>);
 
 impl FailedStarts {
     pub(super) fn record(&self, failure: Option<&Failure>, now: Instant) {
-        let mut streak = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut streak = lock(&self.0);
         match failure {
             None => *streak = None,
             // A rate limit, or a payment that is already open, says nothing about the account's credentials.
@@ -27,7 +28,7 @@ impl FailedStarts {
     }
 
     pub(super) fn is_failing(&self, now: Instant) -> bool {
-        let streak = *self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let streak = *lock(&self.0);
         streak.is_some_and(|(count, at)| count >= FAILURES_MIN && now - at < FAILURE_TTL)
     }
 }

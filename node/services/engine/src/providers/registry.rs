@@ -6,7 +6,7 @@
 //! account is to load its keys and build its [`Provider`].
 
 use std::collections::BTreeMap;
-use std::sync::{Arc, Mutex, OnceLock, PoisonError, Weak};
+use std::sync::{Arc, Mutex, OnceLock, Weak};
 use std::time::Duration;
 
 use onsale_auth::breaker::{Breaker, Breakers, Kind};
@@ -16,6 +16,7 @@ use onsale_log::v1::PutPaymentAccount;
 use onsale_map::Map;
 use onsale_payments::account::Connect;
 use onsale_payments::account::wire::Message;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use super::unsettled::Unsettled;
@@ -309,7 +310,7 @@ impl Providers {
         };
         let platform = map.payment_accounts.get(&account.platform).cloned();
         let link_revocations = map.keyring.as_ref().map_or(0, |it| it.link_revocations);
-        let mut opened = self.opened.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut opened = lock(&self.opened);
         // Reuse the cached result if nothing that it was built from has changed. A failure is cached only briefly.
         if let Some(cached) = opened
             .get(&account.name)

@@ -2,12 +2,13 @@
 //! name the cause. The work itself stays due in its sale, so another leader finds the same failures again.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
 use onsale_domain::orders::PaymentTask;
 use onsale_payments::PaymentId;
 use onsale_payments::account::Failure;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 /// An error that may pass by itself is reported once it has recurred for this long.
@@ -100,7 +101,7 @@ impl Unsettled {
     }
 
     fn lock(&self) -> MutexGuard<'_, Accounts> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 

@@ -1,9 +1,10 @@
 //! Counts an account's webhooks, and warns of rejected ones. Sales work without webhooks, which hides a wrong secret.
 
 use std::fmt::Display;
-use std::sync::{Mutex, MutexGuard, PoisonError};
+use std::sync::{Mutex, MutexGuard};
 use std::time::Duration;
 
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use super::Provider;
@@ -58,7 +59,7 @@ impl Misaddressed {
     }
 
     fn lock(&self) -> MutexGuard<'_, Webhooks> {
-        self.0.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.0)
     }
 }
 
@@ -92,6 +93,6 @@ impl Provider {
     }
 
     fn lock_webhooks(&self) -> MutexGuard<'_, Webhooks> {
-        self.webhooks.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.webhooks)
     }
 }

@@ -45,8 +45,7 @@ impl AlsoBought {
         let key: [u8; 32] = onsale_auth::secret::random().ok()?;
         let task = tokio::spawn(async move {
             let (_permit, (organiser, events)) = (permit, scope);
-            let scope = (organiser.as_str(), events);
-            self.recommendations.of(scope, event, EVENTS_MAX, &self.index, &key).await.ok()
+            self.recommendations.of(&organiser, events, event, EVENTS_MAX, &self.index, &key).await.ok()
         });
         let answer = tokio::time::timeout(WAIT_MAX, task).await;
         // A timeout, a panic and a failed query all mean that there are no recommendations.

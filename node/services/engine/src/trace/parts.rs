@@ -4,10 +4,11 @@ pub(super) mod lines;
 
 use std::collections::HashMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, OnceLock, PoisonError};
+use std::sync::{Arc, Mutex, OnceLock};
 use std::time::Duration;
 
 use futures::future::BoxFuture;
+use onsale_units::lock;
 use opentelemetry::trace::{Span as _, SpanKind, TraceContextExt as _};
 use opentelemetry::{Context, SpanId, Value};
 use opentelemetry_sdk::error::OTelSdkResult;
@@ -141,8 +142,4 @@ impl Drop for OpenPart {
             None => LogSink.export(part, metrics),
         }
     }
-}
-
-pub(super) fn lock<T>(mutex: &Mutex<T>) -> MutexGuard<'_, T> {
-    mutex.lock().unwrap_or_else(PoisonError::into_inner)
 }

@@ -11,6 +11,7 @@ use std::time::Duration;
 
 use onsale_actors::trace::Context;
 use onsale_cluster::components::WallClock;
+use onsale_units::lock;
 use opentelemetry::trace::TracerProvider as _;
 use opentelemetry::{InstrumentationScope, SpanId};
 use opentelemetry_sdk::Resource;
@@ -19,7 +20,7 @@ use prometheus::Registry;
 use tokio::time::{Instant, timeout};
 
 use self::call::CallSpan;
-use super::parts::{Parts, lock};
+use super::parts::Parts;
 use super::random::Random;
 use super::{Sink, TraceMetrics, context};
 use crate::throttle::Throttle;

@@ -1,10 +1,11 @@
 //! Estimates waits from the last minute's admission rate. It uses the local replica, so it also works on followers.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::Duration;
 
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 const SAMPLE_EVERY: Duration = Duration::from_secs(1);
@@ -46,7 +47,7 @@ struct Samples(VecDeque<(Instant, u64)>);
 impl Forecasts {
     /// Records the total number of admissions so far, and returns the admission rate.
     pub(crate) fn look(&self, sale: SaleId, now: Instant, admitted: u64) -> Option<AdmissionRate> {
-        let mut sales = self.0.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut sales = lock(&self.0);
         let samples = sales.entry(sale).or_default();
         samples.push(now, admitted);
         let rate = samples.rate();

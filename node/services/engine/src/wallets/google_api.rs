@@ -1,11 +1,12 @@
 //! Stores a pass through the Google Wallet API, so that its save link needs only the ID.
 
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 use std::time::{Duration, Instant};
 
 use anyhow::{Context as _, anyhow, ensure};
 use onsale_auth::trust::Trust;
 use onsale_tickets::wallet::google::{Account, Pass};
+use onsale_units::lock;
 use serde_json::Value;
 use tokio::sync::Semaphore;
 use ureq::typestate::WithBody;
@@ -71,7 +72,7 @@ impl GoogleApi {
     }
 
     fn token(&self, now_s: u64, deadline: Instant) -> anyhow::Result<String> {
-        let cached = || self.token.lock().unwrap_or_else(PoisonError::into_inner);
+        let cached = || lock(&self.token);
         let (token, until_s) = cached().clone();
         if now_s < until_s {
             return Ok(token);

@@ -1,10 +1,10 @@
 //! Carries out a partner's requests about its webhooks. Every one of them can be repeated.
 
-use std::collections::BTreeSet;
-use std::sync::{Arc, PoisonError};
+use std::sync::Arc;
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
+use onsale_api::sets::set_of;
 use onsale_auth::secret::random;
 use onsale_auth::{Caller, OverLimit};
 use onsale_cluster::node::MapFailure;
@@ -16,6 +16,7 @@ use onsale_map::MapRejection;
 use onsale_post::{Endpoint, Notification};
 use onsale_proto::channel::v1::redeliver_webhook_request::Start;
 use onsale_proto::channel::v1::{self as pb, FailureReason};
+use onsale_units::lock;
 use sha2::{Digest as _, Sha256};
 use tokio::time::Instant;
 
@@ -306,7 +307,7 @@ struct Turn(Arc<Webhooks>, PartnerId);
 
 impl Turn {
     fn take(node: &Arc<Webhooks>, partner: PartnerId) -> Option<Turn> {
-        let is_first = node.calling.lock().unwrap_or_else(PoisonError::into_inner).insert(partner);
+        let is_first = lock(&node.calling).insert(partner);
         is_first.then(|| Turn(Arc::clone(node), partner))
     }
 
@@ -317,7 +318,7 @@ impl Turn {
 
 impl Drop for Turn {
     fn drop(&mut self) {
-        self.0.calling.lock().unwrap_or_else(PoisonError::into_inner).remove(&self.1);
+        lock(&self.0.calling).remove(&self.1);
     }
 }
 
@@ -325,7 +326,7 @@ fn kinds(kinds: Vec<i32>) -> Result<Vec<i32>> {
     if kinds.iter().any(|it| *it == 0 || pb::FeedEntryKind::try_from(*it).is_err()) {
         return Err(WebhookError::Invalid("kinds", "contains an unknown or unspecified kind".into()));
     }
-    Ok(Vec::from_iter(BTreeSet::from_iter(kinds)))
+    Ok(Vec::from_iter(set_of(kinds)))
 }
 
 fn view(webhook: &PartnerWebhook) -> pb::Webhook {

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::civil::Date;
 use onsale_api::imports::DateOrder;
+use onsale_api::sets::set_of;
 use onsale_api::time_zone::Zone;
 use onsale_sheets::{Row, Table};
 use onsale_units::currency::signs::is_sign;
@@ -78,7 +79,7 @@ impl Unknown<'_> {
         if self.cells.is_empty() || is_unrelated || matches!(self.kind, "seats" | "house-seats") {
             return Judgement::Harmless;
         }
-        let values = BTreeSet::from_iter(self.cells.iter().copied());
+        let values = set_of(self.cells.iter().copied());
         if let Some(field) = self.certain_field(&values) {
             return Judgement::Field(field);
         }

@@ -5,12 +5,13 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicU64, Ordering};
-use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
+use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use anyhow::ensure;
 use onsale_proto::channel::v1 as pb;
 use onsale_proto::channel::v1::hold_line::Line;
+use onsale_units::lock;
 use rand::RngExt as _;
 use rand::rngs::StdRng;
 use tokio::sync::{Semaphore, SemaphorePermit};
@@ -112,7 +113,7 @@ impl Crowd {
     }
 
     pub fn tally(&self) -> MutexGuard<'_, Tally> {
-        self.tally.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.tally)
     }
 
     /// Simulates an admitted visitor until the party has its seats, its pass expires, or the season is sold out.
@@ -164,7 +165,7 @@ impl Crowd {
     }
 
     fn paying(&self) -> MutexGuard<'_, BTreeSet<Seat>> {
-        self.paying.lock().unwrap_or_else(PoisonError::into_inner)
+        lock(&self.paying)
     }
 
     /// Requests either the best available seats or specific unsold ones. Returns `None` if all are sold or held.

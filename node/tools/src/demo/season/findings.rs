@@ -150,8 +150,7 @@ impl Findings {
         for stored in one_of_each.flat_map(|it| &it.orders) {
             *totals.entry(stored.order).or_default() += stored.total.unwrap_or(0);
         }
-        let quoted = tally.totals.iter();
-        let mispriced = quoted.filter(|(order, total)| totals.get(*order) != Some(total));
+        let mispriced = tally.totals.iter().filter(|(order, total)| totals.get(*order) != Some(total));
         self.mispriced = mispriced.count();
     }
 

@@ -1,6 +1,6 @@
 //! A partner's client for season tickets.
 
-use std::sync::{Arc, Mutex, PoisonError};
+use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::anyhow;
@@ -8,6 +8,7 @@ use bytes::Bytes;
 use onsale_client::{Client, Rpc};
 use onsale_cluster::components::WallClock;
 use onsale_proto::channel::v1 as pb;
+use onsale_units::lock;
 use tokio::time::Instant;
 
 use crate::demo::queue::Admitted;
@@ -48,7 +49,7 @@ impl Shop {
     }
 
     pub fn id(&self) -> Id {
-        let mut keys = self.keys.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut keys = lock(&self.keys);
         keys.tick(Instant::now());
         keys.next_id()
     }

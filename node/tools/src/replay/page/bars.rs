@@ -37,8 +37,7 @@ pub fn draw(study: &Study) -> Markup {
     for channel in channels.iter().filter(|_| channels.len() > 1).take(CHANNELS_MAX) {
         let title = format!("Seats sold by {}", study.channel_name(*channel));
         charts.push(chart(study, &title, format_count, |it| {
-            let share = it.channels.get(channel);
-            share.map_or((0, 0), |it| (it.seats_sold, it.seats_sold_assumed))
+            it.channels.get(channel).map_or((0, 0), |it| (it.seats_sold, it.seats_sold_assumed))
         }));
     }
     html! {
@@ -50,8 +49,7 @@ pub fn draw(study: &Study) -> Markup {
 
 /// `metric` returns a scenario's value and the assumed part of it.
 fn chart(study: &Study, title: &str, show: impl Fn(u64) -> String, metric: impl Fn(&Metrics) -> (u64, u64)) -> Markup {
-    let scenarios = study.scenarios.iter();
-    let values: Vec<(u64, u64)> = scenarios.map(|it| metric(&it.result.metrics)).collect();
+    let values: Vec<(u64, u64)> = study.scenarios.iter().map(|it| metric(&it.result.metrics)).collect();
     let max = values.iter().map(|(all, _)| *all).max().unwrap_or(0).max(1);
     let length = |value: u64| WIDTH * value as f64 / max as f64;
     html! {

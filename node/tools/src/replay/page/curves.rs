@@ -19,16 +19,13 @@ const STEPS_S: [u64; 16] = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 900, 1_800, 
 pub(crate) fn main_selling_ms(result: &SaleResult) -> u64 {
     let max = result.timeline.iter().map(|point| point.sold).max();
     let max = u64::from(max.unwrap_or(0));
-    let mut timeline = result.timeline.iter();
-    let reached = timeline.find(|point| u64::from(point.sold) * 100 >= max * 99);
-    let reached = reached.zip(result.opened_ms);
-    reached.map_or(0, |(point, opened_ms)| point.at_ms.saturating_sub(opened_ms))
+    let reached = result.timeline.iter().find(|point| u64::from(point.sold) * 100 >= max * 99);
+    reached.zip(result.opened_ms).map_or(0, |(point, opened_ms)| point.at_ms.saturating_sub(opened_ms))
 }
 
 /// Returns the charts' time range. It covers the longest rush, but not the weeks of returns that may follow.
 pub fn span_ms(study: &Study) -> u64 {
-    let scenarios = study.scenarios.iter();
-    let longest = scenarios.map(|it| main_selling_ms(&it.result)).max();
+    let longest = study.scenarios.iter().map(|it| main_selling_ms(&it.result)).max();
     (longest.unwrap_or(0) * 11 / 10).max(1_000)
 }
 
@@ -52,8 +49,7 @@ pub fn draw(study: &Study, span_ms: u64) -> Markup {
 }
 
 fn chart(study: &Study, title: &str, span_ms: u64, metric: impl Fn(&Point) -> u64) -> Markup {
-    let scenarios = study.scenarios.iter();
-    let lines: Vec<Vec<u64>> = scenarios.map(|it| sample(&it.result, span_ms, &metric)).collect();
+    let lines: Vec<Vec<u64>> = study.scenarios.iter().map(|it| sample(&it.result, span_ms, &metric)).collect();
     let max = lines.iter().flatten().copied().max().unwrap_or(0).max(1);
     let step = round_step(max);
     let top = max.div_ceil(step) * step;

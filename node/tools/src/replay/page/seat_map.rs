@@ -101,8 +101,7 @@ fn paths(result: &SaleResult, venue: &Venue, dots: &[Dot], step_ms: u64) -> Mark
     for (run, at_ms) in &result.sold {
         let after_ms = at_ms.saturating_sub(result.opened_ms.unwrap_or(0));
         let range = run.first as usize..run.first as usize + usize::from(run.count);
-        let section = colours.get_mut(usize::from(run.section));
-        if let Some(seats) = section.and_then(|it| it.get_mut(range)) {
+        if let Some(seats) = colours.get_mut(usize::from(run.section)).and_then(|it| it.get_mut(range)) {
             seats.fill(((after_ms / step_ms) as usize).min(STEPS));
         }
     }

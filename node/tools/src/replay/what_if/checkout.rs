@@ -126,8 +126,7 @@ impl Simulation<'_> {
 
     /// Returns the last `wanted` places of a hold.
     fn last_seats(&self, hold: HoldId, mut wanted: u32) -> SeatRuns {
-        let hold = self.sale.hold(hold);
-        let held = hold.map_or(&[][..], |it| it.seats.as_slice());
+        let held = self.sale.hold(hold).map_or(&[][..], |it| it.seats.as_slice());
         let mut last = Vec::new();
         for run in held.iter().rev() {
             let count = wanted.min(run.count.into()) as u16;

@@ -21,8 +21,7 @@ impl StandIns {
     pub fn new(intent: &Intentions) -> StandIns {
         let mut stand_ins = StandIns::default();
         // Skip visitors who came too late to have a choice: taking leftovers says little about what people want.
-        let people = intent.people.iter().enumerate();
-        for (index, person) in people.filter(|(_, person)| person.had_choice) {
+        for (index, person) in intent.people.iter().enumerate().filter(|(_, person)| person.had_choice) {
             for key in pool_keys(person) {
                 stand_ins.visitors.entry(key).or_default().push(index);
             }
@@ -57,8 +56,7 @@ impl StandIns {
 
     /// Picks a visitor's stand-in, with the same channel and party size if possible.
     pub fn visitor(&self, person_index: usize, person: &Person) -> Option<usize> {
-        let mut pool_keys = pool_keys(person).into_iter();
-        let pool = pool_keys.find_map(|key| self.visitors.get(&key))?;
+        let pool = pool_keys(person).into_iter().find_map(|key| self.visitors.get(&key))?;
         Some(pick(pool, person_index))
     }
 

@@ -83,20 +83,17 @@ impl OutsideRefunds {
     }
 
     fn effective(&self) -> impl Iterator<Item = &OutsideRefund> {
-        let refunds = self.refunds.iter().map(|(_, refund)| refund);
-        refunds.filter(|refund| !refund.has_failed)
+        self.refunds.iter().map(|(_, refund)| refund).filter(|refund| !refund.has_failed)
     }
 }
 
 impl Charge {
     pub fn outside_refunds(&self) -> &OutsideRefunds {
-        let outside = self.history.as_ref().and_then(|it| it.outside.as_deref());
-        outside.unwrap_or(&NONE)
+        self.history.as_ref().and_then(|it| it.outside.as_deref()).unwrap_or(&NONE)
     }
 
     pub fn outside_refunds_mut(&mut self) -> &mut OutsideRefunds {
-        let history = self.history.get_or_insert_default();
-        history.outside.get_or_insert_default()
+        self.history.get_or_insert_default().outside.get_or_insert_default()
     }
 
     /// Returns the money that is reported both as a dispute and as a refund.
@@ -241,8 +238,7 @@ impl Charge {
 
     /// Removes a partial refund, so that stale webhooks about it are ignored.
     pub fn remove_part(&mut self, number: u16) {
-        let history = self.history.get_or_insert_default();
-        history.parts.retain(|it| it.number != number);
+        self.history.get_or_insert_default().parts.retain(|it| it.number != number);
     }
 
     /// Stores an outside refund, and returns whether anything changed.

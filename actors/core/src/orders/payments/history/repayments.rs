@@ -93,8 +93,7 @@ impl Charge {
 
     /// Returns the position of the next refund.
     pub fn position(&self) -> i64 {
-        let parts = self.partial_refunds().iter().map(|it| it.amount);
-        sum(parts.chain([self.settled_otherwise()]))
+        sum(self.partial_refunds().iter().map(|it| it.amount).chain([self.settled_otherwise()]))
     }
 
     /// Records whom the next refund is for.

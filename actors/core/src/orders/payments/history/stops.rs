@@ -28,8 +28,7 @@ stored!(RefundStop: number reason request_id at_ms is_temporary has_timed_out);
 
 impl Charge {
     fn stop_of(&self, refund: &Refund) -> Option<&RefundStop> {
-        let mut stops = self.history.as_ref()?.stops.iter();
-        stops.find(|it| it.number == refund.number && !refund.is_done)
+        self.history.as_ref()?.stops.iter().find(|it| it.number == refund.number && !refund.is_done)
     }
 
     pub(super) fn is_stopped(&self, refund: &Refund) -> bool {

@@ -2,8 +2,6 @@
 //!
 //! *Staging* validates a row and takes its seats, so that the commit cannot be refused later. An order's seats are
 //! taken by a *pinned* hold, which never expires.
-//!
-//! An *envelope* is an encrypted record of personal data.
 
 use onsale_core::bounds::PINNED_MS;
 use onsale_core::change::{Change, SeatState};
@@ -26,6 +24,7 @@ use crate::orders::vault::Origin;
 use crate::protocol::transaction::first_and_others;
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
+use crate::tickets::TicketDetails;
 
 impl Sale {
     /// Returns the ticket that was imported with this barcode, even if it is no longer valid.
@@ -42,7 +41,7 @@ impl Sale {
     pub(super) fn stage_item(&mut self, item: &Item, changes: &mut Vec<Change>) -> Result<(), Rejection> {
         match item {
             Item::Order { order } => self.stage_order(order, changes),
-            Item::Holder { holder, .. } => self.check_holder(holder),
+            Item::Holder { holder, .. } => self.vault.check_holder(holder),
             Item::Voucher { key, amount } => {
                 self.orders.prices().ok_or(Rejection::NoPrices)?;
                 check_len(self.after_sale.vouchers.len(), ROWS_MAX)?;
@@ -88,8 +87,7 @@ impl Sale {
             first_and_others(&order.season)?;
             self.check_season_capacity()?;
         }
-        let mut barcodes = order.tickets.iter().map(|ticket| ticket.barcode);
-        if barcodes.any(|barcode| self.imported_ticket(barcode).is_some()) {
+        if order.tickets.iter().map(|ticket| ticket.barcode).any(|barcode| self.imported_ticket(barcode).is_some()) {
             return Err(Rejection::MediumInUse);
         }
         self.vault.check_all(order.contact.iter())?;
@@ -167,8 +165,8 @@ impl Sale {
             Item::Order { order } => self.commit_order(order, event, changes)?,
             Item::Holder { order, place, holder } => {
                 let record = self.orders.get(*order).ok_or(Rejection::UnknownOrder)?;
-                let (partner, by_staff) = (record.partner, false);
-                self.describe_ticket((partner, by_staff), (*order, *place), Some(holder), None)?;
+                let details = TicketDetails { holder: Some(holder), medium: None, by_staff: false };
+                self.describe_ticket(record.partner, *order, *place, details)?;
             }
             Item::Voucher { key, amount } => {
                 let import = self.after_sale_header().imports.current.as_ref();
@@ -192,14 +190,13 @@ impl Sale {
         let held = self.seating.check_hold(order.hold(), partner)?;
         let new = self.orders.check_new(id)?;
 
-        self.place_order(held, (id, new), &order.reference, changes);
+        self.place_order(held, id, new, &order.reference, changes);
         // The money is in another system's ledger. Record how it is divided, but post nothing.
         let shares = self.earned_shares(id);
         self.change_after_sale_record(id, |after_sale| {
             (after_sale.imported, after_sale.at_partner) = (Some(Box::new(shares)), Vec::new())
         });
-        let tickets = (0..=u16::MAX).zip(&order.tickets);
-        for (place, ticket) in tickets.filter(|(_, ticket)| ticket.barcode != 0) {
+        for (place, ticket) in (0..=u16::MAX).zip(&order.tickets).filter(|(_, ticket)| ticket.barcode != 0) {
             let number = TicketNumber { order: number, place };
             self.after_sale.ticket_records.update(number, |record| record.barcode = ticket.barcode);
         }
@@ -222,8 +219,7 @@ impl Sale {
         if let Some(contact) = &order.contact
             && self.vault.check_new(contact).is_ok()
         {
-            let (origin, by_staff) = (Origin::Order { order: id }, false);
-            let envelope = self.store_envelope((partner, by_staff), origin, contact, None, Vec::new());
+            let envelope = self.store_envelope(partner, Origin::Order { order: id }, contact);
             if order.is_announced {
                 self.set_contact(id, envelope);
             } else {

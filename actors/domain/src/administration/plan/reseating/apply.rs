@@ -1,4 +1,4 @@
-//! Carries out a move, and remembers what each ticket was bought as.
+//! Carries out a move, remembers what each ticket was bought as, and refunds the difference for a cheaper category.
 //!
 //! An order's places and prices are always in seat order, which a move can change. Its tickets keep their numbers, and
 //! with them their codes, holders and scans.
@@ -7,16 +7,20 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use onsale_core::change::Change;
+use onsale_core::features::Feature;
 use onsale_core::ids::{HoldId, OrderId, SeatRef};
 use onsale_core::outcome::{SeatRun, SeatRuns};
+use onsale_core::price::{prorate, sum};
 use onsale_core::seating::Owner;
 use onsale_core::stored;
 use onsale_core::violation::InvariantReporter;
 
 use super::{Party, TicketMoves};
 use crate::event::sections::SectionStatus;
+use crate::money::ledger::Cause;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
+use crate::sale::after_sale::ReversalReason;
 
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
 pub struct MovedOrders {
@@ -148,5 +152,33 @@ impl Sale {
             let is_whole = all.into_iter().eq(0..self.issued_ticket_count(*id));
             claim("a moved order has each of its tickets once", is_whole, format!("{id:?} {moved:?}"));
         }
+    }
+
+    /// Returns what an order is owed for its new places, by its own price list, and records that in `refunded_to`. A
+    /// discounted ticket gets the same proportion of what it cost. The prices must still be in their old order.
+    fn price_difference(&self, party: &Party, refunded_to: &mut BTreeMap<u16, i64>) -> Option<(OrderId, i64)> {
+        let order = party.order.filter(|_| self.has(Feature::CheaperPlaces))?;
+        let priced = self.listed_price_of_order(order)?;
+        let (list, price) = (&priced.price_list.list, &*priced.price);
+        let differences = party.tickets.iter().zip(&price.tickets).filter_map(|(ticket, paid)| {
+            let to = ticket.to.filter(|to| *to != ticket.from)?;
+            let bought = list.list_price(ticket.category, paid.kind)?;
+            let before = refunded_to.get(&ticket.number).copied().unwrap_or(bought);
+            let after = list.list_price(self.category(to), paid.kind).filter(|after| *after < before)?;
+            refunded_to.insert(ticket.number, after);
+            Some(prorate(paid.price, before.saturating_sub(after), bought))
+        });
+        let difference = Some(sum(differences)).filter(|amount| *amount > 0)?;
+        // Add the tax, if the prices exclude it.
+        let gross = list.gross(&list.prices_with_tax_rates(price));
+        let amount = prorate(difference, gross, sum(price.tickets.iter().map(|it| it.price)));
+        Some((order, self.round_down_to_step(order, amount)))
+    }
+
+    fn refund_difference(&mut self, order: OrderId, amount: i64) {
+        let mut reversal = self.begin_reversal(order, ReversalReason::Goodwill);
+        reversal.repay_as_goodwill(amount);
+        self.reverse(reversal);
+        self.post(Cause::Return, order);
     }
 }

@@ -90,7 +90,7 @@ pub(super) fn squared_distance(a: (i32, i32), b: (i32, i32)) -> u64 {
 
 fn composed_sections(policy: &Policy) -> impl Iterator<Item = u16> {
     let inventory = &policy.inventory;
-    let passes = (inventory.passes.iter()).flat_map(|it| it.includes.iter().chain([&it.section]));
+    let passes = inventory.passes.iter().flat_map(|it| it.includes.iter().chain([&it.section]));
     let legs = inventory.line.iter().flat_map(|it| it.coaches.iter().flatten());
     let add_ons = inventory.additions.iter().map(|it| &it.section);
     passes.chain(legs).chain(add_ons).copied()
@@ -106,8 +106,7 @@ fn grades(sale: &Sale, new: &NewHall<'_>) -> Vec<i64> {
     let count = new.venue.categories().max(sale.venue.categories()).max(former);
     Vec::from_iter((0..count).map(|category| {
         let full_price = |list: &List| list.prices.get(category)?.iter().flatten().max().copied();
-        let price = lists.into_iter().flatten().find_map(full_price);
-        price.unwrap_or((category as i64).saturating_neg())
+        lists.into_iter().flatten().find_map(full_price).unwrap_or((category as i64).saturating_neg())
     }))
 }
 
@@ -142,7 +141,7 @@ impl<'a> Hall<'a> {
                 && (has_no_rules || !times.is_empty());
             let (slot, next) = (timetable.slot(section).map(|it| it.starts_ms), entries.len());
             let add_ons =
-                (policy.inventory.additions.iter()).filter(|it| it.with.is_empty() || it.with.contains(&section));
+                policy.inventory.additions.iter().filter(|it| it.with.is_empty() || it.with.contains(&section));
             let add_ons = BTreeSet::from_iter(add_ons.map(|it| it.section));
             hall.add_ons.push(add_ons.clone());
             let entry = *entries.entry((times, slot, add_ons)).or_insert(next);
@@ -216,8 +215,7 @@ impl<'a> Hall<'a> {
     }
 
     pub(super) fn spot(&self, place: SeatRef) -> Spot {
-        let spot = self.index(place).and_then(|at| self.spots.get(at));
-        spot.copied().unwrap_or_default()
+        self.index(place).and_then(|at| self.spots.get(at)).copied().unwrap_or_default()
     }
 
     pub(super) fn take(&mut self, at: usize) -> Option<SeatRef> {

@@ -114,8 +114,7 @@ impl Attempt<'_> {
     }
 
     fn keep_seats(&mut self) {
-        let tickets = self.parties.iter_mut().flat_map(|it| &mut it.tickets);
-        for ticket in tickets.filter(|it| it.to.is_none()) {
+        for ticket in self.parties.iter_mut().flat_map(|it| &mut it.tickets).filter(|it| it.to.is_none()) {
             let section = self.hall.successors.get(&ticket.from.section).copied();
             let same = section.map(|section| SeatRef { section, ..ticket.from });
             let same = same.filter(|it| self.hall.spot(*it).class == self.hall.need(ticket));

@@ -36,7 +36,7 @@ impl Sale {
     pub(crate) fn funded_amounts(&self, order: OrderId) -> InvoiceAmounts {
         let mut amounts = self.itemise(order, Fund::total(&self.funds(order))).unwrap_or_else(|| {
             let tickets = self.tickets(order).unwrap_or_default();
-            let lines = tickets.iter().map(|it| line(item_of(self, it), (0, 0)));
+            let lines = tickets.iter().map(|it| line(item_of(self, it), 0, 0));
             InvoiceAmounts { is_net: false, lines: lines.collect() }
         });
         if !self.is_paid(order) {
@@ -48,7 +48,7 @@ impl Sale {
     /// Divides `funds` among the tickets and fees of an order's price. Returns `None` if it has no price.
     pub(crate) fn itemise(&self, order: OrderId, funds: i64) -> Option<InvoiceAmounts> {
         let priced = self.listed_price_of_order(order)?;
-        let channel = self.seating.sold(self.orders.get(order)?.sold)?.channel;
+        let channel = self.sold_seats(order)?.channel;
         let (list, mut listed) = (&priced.price_list.list, (*priced.price).clone());
         // Forget which rules gave the discounts, so that those funded by the platform add no tax.
         listed.discounts.clear();
@@ -58,7 +58,7 @@ impl Sale {
         let tickets = self.tickets(order).unwrap_or_default();
         let unitemised = core::iter::repeat(InvoiceItem::Unitemised);
         let items = tickets.iter().map(|it| item_of(self, it)).chain(unitemised);
-        itemised((list, &price, channel), items, funds, &taxes)
+        itemised(list, &price, channel, items, funds, &taxes)
     }
 
     /// Returns the amounts that a hold's order will have once it is paid.
@@ -80,7 +80,7 @@ impl Sale {
                 .trip_in(at.section, trip)
                 .map_or(at.section, |_| self.seating.last_section(at.section, trip)),
         });
-        let amounts = itemised((list, &price, hold.channel), items, price.total, &taxes)?;
+        let amounts = itemised(list, &price, hold.channel, items, price.total, &taxes)?;
         Some(InvoiceAmounts::sum([(1, &amounts)]))
     }
 
@@ -138,18 +138,19 @@ impl OrderMoney {
 
 /// Builds one line for each ticket, fee and tax rate.
 fn itemised(
-    (list, price, channel): (&List, &Price, ChannelId),
+    list: &List,
+    price: &Price,
+    channel: ChannelId,
     items: impl Iterator<Item = InvoiceItem>,
     funds: i64,
     taxes: &BTreeMap<u32, i64>,
 ) -> Option<InvoiceAmounts> {
     let priced_items = items.zip(list.prices_with_tax_rates(price));
-    let mut lines = Vec::from_iter(priced_items.map(|(item, taxed)| line(item, taxed)));
+    let mut lines = Vec::from_iter(priced_items.map(|(item, (amount, rate_ppm))| line(item, amount, rate_ppm)));
     if !list.waives_fees(price, channel) {
         for charge in list.fee_lines(&price.tickets, channel) {
             let index = list.fees.iter().position(|fee| fee == charge.fee)? as u16;
-            let taxed = (charge.amount, charge.fee.tax_ppm);
-            lines.push(line(InvoiceItem::Fee { index }, taxed));
+            lines.push(line(InvoiceItem::Fee { index }, charge.amount, charge.fee.tax_ppm));
         }
     }
     // Divide the funds among the tax rates, and then among each rate's lines, so that the total is exact.
@@ -183,7 +184,7 @@ fn item_of(sale: &Sale, ticket: &Ticket) -> InvoiceItem {
     }
 }
 
-fn line(item: InvoiceItem, (amount, rate_ppm): (i64, u32)) -> InvoiceLine {
+fn line(item: InvoiceItem, amount: i64, rate_ppm: u32) -> InvoiceLine {
     InvoiceLine { item, rate_ppm, quantity: 1, amount }
 }
 

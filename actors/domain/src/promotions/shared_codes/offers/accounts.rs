@@ -3,6 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use onsale_core::collections::collect_map;
 use onsale_core::ids::{HoldId, SaleId};
 use onsale_core::promo_codes::shared::{Amounts, Counter, add, amount_of};
 use onsale_core::stored;
@@ -94,7 +95,7 @@ impl Offer {
 
     /// Returns what is left of those counters that have a limit.
     pub(crate) fn left<'a>(&self, is_test: bool, counters: impl Iterator<Item = &'a Counter>) -> Amounts {
-        Amounts::from_iter(counters.filter_map(|counter| {
+        collect_map(counters.filter_map(|counter| {
             let total = amount_of(&self.totals, &(is_test, counter.normalized()));
             Some((counter.clone(), self.current.terms.limit(counter)?.saturating_sub(total).max(0)))
         }))
@@ -261,7 +262,7 @@ impl Offer {
         }
         if was_counting {
             let all = self.totals.keys().map(|it| (it.clone(), self.excess(it)));
-            self.inherited_excess = all.filter(|(_, excess)| *excess > 0).collect();
+            self.inherited_excess = collect_map(all.filter(|(_, excess)| *excess > 0));
         }
         for (event, counter) in core::mem::take(&mut self.ungranted) {
             let excess = self.excess(&(false, counter.clone()));

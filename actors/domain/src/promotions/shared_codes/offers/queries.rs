@@ -117,7 +117,6 @@ impl Query for GetOfferCodes {
     type Output = Arc<Codes>;
 
     fn run(&self, organiser: &Organiser) -> Arc<Codes> {
-        let offer = organiser.offers.all.get(&self.offer);
-        offer.map(|it| Arc::clone(&it.added.codes)).unwrap_or_default()
+        organiser.offers.all.get(&self.offer).map(|it| Arc::clone(&it.added.codes)).unwrap_or_default()
     }
 }

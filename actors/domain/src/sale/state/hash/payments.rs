@@ -4,7 +4,7 @@ use onsale_core::orders::{Charge, ExpiredHold, Money, Payment};
 use onsale_core::stored::Stored as _;
 
 use super::prices::hash_price;
-use super::{WordHasher, hash_all, hash_text};
+use super::{WordHasher, hash_all, hash_bytes, hash_runs, hash_text};
 
 pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
     let Payment {
@@ -40,7 +40,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
     words.add((*stage as u64) << 2 | u64::from(*is_open) << 1 | u64::from(lapsed.is_some()));
     if let Some(lapsed) = lapsed {
         let ExpiredHold { seats, price } = lapsed.as_ref();
-        hash_all(seats.as_slice(), words, |run, words| words.add(run.word()));
+        hash_runs(seats, words);
         hash_price(price, words);
     }
     hash_all(charges, words, |charge, words| {
@@ -51,7 +51,7 @@ pub(super) fn hash_payment(payment: &Payment, words: &mut WordHasher) {
         if let Some(provider) = other_provider {
             hash_text(provider.as_str(), words);
         }
-        hash_all(reference.as_bytes(), words, |byte, words| words.add(u64::from(*byte)));
+        hash_bytes(reference.as_bytes(), words);
         hash_money(money, words);
         words.add((*disposition as u64) << 16 | u64::from(*next_refund_number));
     });

@@ -33,9 +33,13 @@ pub(super) fn hash_prices(prices: &PricesState, words: &mut WordHasher) {
 pub(super) fn hash_price(price: &Price, words: &mut WordHasher) {
     let Price { version, origin, at_ms, eligible_rules, tickets, discounts, tax, total, codes } = price;
     hash_unless_default(codes, words);
-    for word in [u64::from(*origin) << 32 | u64::from(*version), *at_ms, *eligible_rules, *tax as u64, *total as u64] {
-        words.add(word);
-    }
+    words.add_all(&[
+        u64::from(*origin) << 32 | u64::from(*version),
+        *at_ms,
+        *eligible_rules,
+        *tax as u64,
+        *total as u64,
+    ]);
     hash_all(tickets, words, |paid: &PricedTicket, words| {
         words.add(u64::from(paid.packed_kind()));
         words.add(paid.price as u64);
@@ -54,9 +58,7 @@ fn hash_list(list: &List, words: &mut WordHasher) {
     words.add(u64::from(*decimals));
     let Taxes { included, per, round } = taxes;
     let rounds_per_ticket = *per == TaxRoundingLevel::Ticket;
-    for flag in [*included, rounds_per_ticket, *round == TaxRounding::Down] {
-        words.add(u64::from(flag));
-    }
+    words.add_all(&[*included, rounds_per_ticket, *round == TaxRounding::Down].map(u64::from));
     hash_all(types, words, |kind, words| {
         let TicketType { id, names, tax_ppm, most, from_ms, until_ms, audience } = kind;
         hash_text(id, words);
@@ -133,9 +135,7 @@ fn hash_rule(rule: &Rule, words: &mut WordHasher) {
         }
         Kind::Set { price } => (6, 0, *price),
     };
-    for word in [tag, parameters, amount as u64, *from_ms, *until_ms] {
-        words.add(word);
-    }
+    words.add_all(&[tag, parameters, amount as u64, *from_ms, *until_ms]);
     hash_numbers(types, words);
     hash_numbers(sections, words);
     words.add(u64::from(*misses_slot));

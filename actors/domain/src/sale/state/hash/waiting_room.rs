@@ -7,7 +7,7 @@ use onsale_core::waiting_room::pace::AdmissionLimits;
 use onsale_core::waiting_room::state::{PassState, RoomState};
 use onsale_core::waiting_room::{LaneRules, Plan, Reason, Removal, TokenUsageState, VisitorState};
 
-use super::{WordHasher, hash_all};
+use super::{WordHasher, hash_all, hash_bytes};
 
 pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
     let RoomState {
@@ -27,9 +27,7 @@ pub(super) fn hash_room(room: &RoomState, words: &mut WordHasher) {
     } = room;
     hash_plan(plan, words);
     let flags = u64::from(*own_keys) << 2 | u64::from(*is_closed) << 1 | u64::from(*is_paused);
-    for word in [*phase as u64, flags, u64::from(*lobby_len)] {
-        words.add(word);
-    }
+    words.add_all(&[*phase as u64, flags, u64::from(*lobby_len)]);
     hash_bytes(beacon.as_ref().map_or(&[], |beacon| beacon.as_slice()), words);
     words.add(visitors.len() as u64);
     for visitor in visitors.iter() {
@@ -81,8 +79,4 @@ fn hash_plan(plan: &Plan, words: &mut WordHasher) {
         words.add(class.map_or(0, |class| 1 << 8 | u64::from(class)));
         words.add(u64::from(*weight));
     });
-}
-
-fn hash_bytes(bytes: &[u8], words: &mut WordHasher) {
-    hash_all(bytes, words, |byte, words| words.add(u64::from(*byte)));
 }

@@ -14,9 +14,9 @@ fn request(section: u16, meanwhile: fn(&mut Shop, OrderId)) -> (Dates, Exchange)
     let old = query.run(&shops[OLD].sale, 0).unwrap();
     let query = GetCost { hold, partner, basis: old.basis.clone() };
     let cart = query.run(&shops[NEW].sale, 0).unwrap();
-    let quote = shops[OLD].sale.quote_trade_in((order, &[]), cart.cost, false, 0).unwrap();
+    let quote = shops[OLD].sale.quote_trade_in(order, &[], cart.cost, false, 0).unwrap();
     let links = [(id(OLD), order), (id(NEW), NEW_ORDER)];
-    let exchange = Exchange::quoted(links, (hold, partner), &old, &cart, quote).unwrap();
+    let exchange = Exchange::quoted(links, hold, partner, &old, &cart, quote).unwrap();
     meanwhile(&mut shops[OLD], order);
     let mut dates = Dates::new(shops);
     let command = Service::RequestExchange {

@@ -127,8 +127,7 @@ impl Job<'_> {
     async fn create_event(&self, source: &SourceEvent, start_ms: i64, key: IdempotencyKey) -> Answer<()> {
         // A repeated creation must match the stored event, including the opening that `set_up` has added.
         let body = new_event(source, start_ms, self.opening_ms(sale_id(key)))?;
-        let event =
-            serde_json::from_slice::<CreateEvent<'_>>(&body).map_err(internal)?.into_event(key, &body, false)?;
+        let event = serde_json::from_slice::<CreateEvent<'_>>(&body).map_err(internal)?.into_event(key, &body)?;
         if let Err(refusal) = self.admin.create(event).boxed().await {
             self.forward(refusal, "POST", String::new(), key, body).await?;
         }
@@ -158,15 +157,13 @@ impl Job<'_> {
         let is_date = admin.node.map().series_of(event_id).is_some();
         let invited_only = self.invited_only.unwrap_or(source_is_restricted || is_restricted && !is_date);
         if self.invited_only == Some(false) {
-            admin.restrict_sellers(event_id, false, false).await?;
+            admin.admit_all_partners(event_id, vec![event_id]).await?;
         } else if invited_only != is_restricted {
             admin.restrict_new_event(event_id, invited_only).await?;
         }
         let [prices, policy] = admin.files_for_copy(source, event_id, fixed_sale_dates).await?;
         for (route, key, file) in [("prices", prices_key, prices), ("policy", policy_key, policy)] {
-            let Some(file) = file.map(Bytes::from) else {
-                continue;
-            };
+            let Some(file) = file.map(Bytes::from) else { continue };
             let local = if route == "prices" {
                 admin.set_prices(&self.call.caller, event_id, key, &file).boxed()
             } else {

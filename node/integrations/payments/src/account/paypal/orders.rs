@@ -8,7 +8,7 @@ use crate::account::cache::Cache;
 use crate::account::probe::trial_payment;
 use crate::account::text::{id, items, missing, string};
 use crate::account::wire::Request;
-use crate::account::{Failure, PaymentTerms, Purchase, refused, unpaid};
+use crate::account::{Failure, PaymentTerms, Purchase, awaiting, refused, unpaid};
 use crate::sandbox::PaymentStatus;
 
 pub const PATH: &str = "/v2/checkout/orders";
@@ -132,7 +132,7 @@ impl Paypal {
         match (error_code(&response).as_str(), buyer_page) {
             ("PAYER_ACTION_REQUIRED" | "REDIRECT_PAYER_FOR_ALTERNATE_FUNDING" | "ORDER_NOT_APPROVED", Some(page)) => {
                 self.orders.pages.put(payment, page);
-                Ok(unpaid(payment, true))
+                Ok(awaiting(payment))
             }
             ("ORDER_ALREADY_CAPTURED" | "ORDER_COMPLETION_IN_PROGRESS" | "PREVIOUS_REQUEST_IN_PROGRESS", _) => {
                 Err(Failure::Unknown(error_reason(&response)))

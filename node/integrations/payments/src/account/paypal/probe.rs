@@ -1,8 +1,9 @@
 //! Tries each feature of a PayPal app, compares the payee of an unpaid order, and reads the webhook's registration.
 
+use onsale_units::lock;
 use serde_json::json;
 
-use super::{Paypal, lock, parse, refunds, to_paypal};
+use super::{Paypal, parse, refunds, to_paypal};
 use crate::account::probe::{Probe, Subject, is_same_webhook, or_missing, webhook_events};
 use crate::account::text::{DAY_S, items, query, safe_id, string, timestamp};
 use crate::account::{Failure, PROBE_ORDER_ID};

@@ -1,9 +1,10 @@
 //! Handles PayPal's webhooks. Their signature covers only a CRC-32 of the body, so the body is used only to decide
 //! which object to fetch from the API.
 
+use onsale_units::lock;
 use serde_json::Value;
 
-use super::{Paypal, capture_status, link, lock, refunds};
+use super::{Paypal, capture_status, link, refunds};
 use crate::PaymentId;
 use crate::account::text::{id, missing, safe_id, string};
 use crate::account::wire::{Message, Request};
@@ -77,8 +78,7 @@ fn fetch_capture(paypal: &Paypal, name: &str) -> Result<Value, Failure> {
     let Ok(name) = safe_id(name) else {
         return Ok(Value::Null);
     };
-    let capture = paypal.find(&format!("/v2/payments/captures/{name}"))?;
-    Ok(capture.unwrap_or_default())
+    Ok(paypal.find(&format!("/v2/payments/captures/{name}"))?.unwrap_or_default())
 }
 
 /// Returns `None` if a capture is not for one of our payments, or paid another merchant.

@@ -7,7 +7,7 @@ use serde_json::Value;
 use super::{Stripe, currency, from_stripe, payment_id};
 use crate::PaymentId;
 use crate::account::text::{id, integer, items, missing, query, reason, string};
-use crate::account::{Failure, charge, outside_refund, paid, processing, refused, unpaid};
+use crate::account::{Failure, charge, ended_unpaid, outside_refund, paid, processing, refused, unpaid};
 use crate::sandbox::{Charge, Dispute, DisputeState, PaymentStatus, Refund, RefundState};
 
 /// The most pages of 100 refunds or disputes that are read for one charge.
@@ -32,7 +32,7 @@ impl Stripe {
     pub(super) fn search(&self, payment: PaymentId) -> Result<PaymentStatus, Failure> {
         let params = query([("query", format!("metadata['order']:'{payment}'"))]);
         let results = self.get(&format!("/v1/payment_intents/search?{params}"))?;
-        let (mut charges, mut fallback) = (Vec::new(), unpaid(payment, false));
+        let (mut charges, mut fallback) = (Vec::new(), ended_unpaid(payment));
         for intent in items(&results["data"]) {
             let mut status = self.intent_status(payment, intent)?;
             charges.append(&mut status.charges);

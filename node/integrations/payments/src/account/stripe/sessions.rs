@@ -6,10 +6,11 @@
 
 use std::sync::Mutex;
 
+use onsale_units::lock;
 use serde_json::Value;
 
 use super::{KEYS_MAX, Stripe, checkout, is_key_conflict, is_replay, parse, payment_id};
-use crate::account::cache::{Cache, lock};
+use crate::account::cache::Cache;
 use crate::account::text::{id, missing, query, string};
 use crate::account::{Failure, PaymentTerms, Purchase};
 
@@ -145,8 +146,7 @@ impl Stripe {
             if has_key_conflict {
                 // An earlier request used this key with another description, so look for the session that it created.
                 // Use a separate scan, so that the buyer does not wait for the lock on the shared one.
-                let lookup = self.look_up(terms, &Mutex::default());
-                if let Some(session) = lookup.map_err(Failure::inconclusive)? {
+                if let Some(session) = self.look_up(terms, &Mutex::default()).map_err(Failure::inconclusive)? {
                     return Ok(Ok(session));
                 }
             }

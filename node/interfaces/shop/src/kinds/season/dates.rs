@@ -94,8 +94,7 @@ impl Dates {
 
 /// Adds a date's price to `sum`, or returns `None` if the date has none.
 fn add_price(sum: &mut api::AllInPrice, date: &api::SaleOffer, category: usize) -> Option<()> {
-    let mut prices = date.categories.get(category)?.prices.iter();
-    let price = prices.find(|it| it.ticket_type == sum.ticket_type)?;
+    let price = date.categories.get(category)?.prices.iter().find(|it| it.ticket_type == sum.ticket_type)?;
     sum.total += price.total;
     sum.total_most += price.total_most;
     sum.order_fees += price.order_fees;
@@ -114,7 +113,7 @@ fn remove_differing(seats: &mut Availability, first: &Plan, other: &Plan) {
         let mut others = labels(other);
         for (seat, own) in (0..).zip(labels(own)) {
             if others.next() != Some(own) {
-                seats.set(api::SeatRef { section, seat }, false);
+                seats.remove(api::SeatRef { section, seat });
             }
         }
     }

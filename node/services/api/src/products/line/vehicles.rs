@@ -1,7 +1,5 @@
 //! Adds, resizes and retires the vehicles of a line. A vehicle has one section for each leg, all with the same seats.
 
-use std::collections::BTreeSet;
-
 use onsale_core::inventory::SEAT_LEGS_MAX;
 use onsale_plan::revision::{capacity, seats};
 use onsale_proto::channel::v1::{Row, Seat, Section};
@@ -9,6 +7,7 @@ use onsale_units::message;
 
 use super::{Draft, VehicleEdit, are_names};
 use crate::problem::Problem;
+use crate::sets::set_of;
 
 const VEHICLES_MAX: usize = 100;
 /// The distance between two seats, and between two rows.
@@ -43,7 +42,7 @@ pub(super) fn apply(draft: &mut Draft, stops: &[String], vehicles: &[VehicleEdit
         }
         let class = vehicle.class.as_deref().map(str::trim).filter(|it| !it.is_empty());
         let class = class.or(model.is_none().then_some(vehicle.name.trim()));
-        crate::requests::validate_text("class", class.unwrap_or_default(), false)?;
+        crate::requests::validate_text("class", class.unwrap_or_default())?;
         let category = class.map(|name| draft.category(name));
         if !is_same_route {
             unused.append(&mut legs);
@@ -119,7 +118,7 @@ fn resize(section: &mut Section, index: usize, wanted: u32) {
     live_seats(section).skip(wanted as usize).for_each(|seat| seat.retired = true);
     let mut missing = wanted.saturating_sub(capacity(section)) as usize;
     let live = || seats(section).filter(|(_, seat)| !seat.retired);
-    let taken = BTreeSet::from_iter(live().map(|(row, seat)| (row.to_owned(), seat.number.clone())));
+    let taken = set_of(live().map(|(row, seat)| (row.to_owned(), seat.number.clone())));
     let last = live().last().map(|(row, seat)| (row.to_owned(), seat.y, seat.category));
     let (mut label, mut y, category) = last.unwrap_or_else(|| ("1".into(), model[0].y, model[0].category));
     let mut number = label.parse::<u32>().map_or(section.rows.len(), |it| it as usize);

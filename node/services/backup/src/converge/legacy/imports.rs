@@ -38,8 +38,7 @@ impl Imports {
     /// Records the committed imports, and the one under way, from an event's restored state.
     pub(crate) fn add_state(&mut self, event: SaleId, sale: &Sale) {
         let imports = &sale.after_sale_header().imports;
-        let ended = imports.ended.iter();
-        for (id, _) in ended.filter(|(_, is_committed)| *is_committed) {
+        for (id, _) in imports.ended.iter().filter(|(_, is_committed)| *is_committed) {
             let import = self.0.entry(*id).or_default();
             import.is_committed = true;
             import.orders.entry(event).or_default();

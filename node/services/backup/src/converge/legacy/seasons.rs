@@ -24,12 +24,11 @@ use onsale_domain::command::Service;
 use onsale_domain::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 use onsale_domain::packages::seasons::round::Round;
 use onsale_domain::protocol::Refusal;
-use onsale_log::v1::GroupSnapshot;
-use onsale_map::GroupId;
+use onsale_map::CollectMap as _;
 
 use crate::carry_over::apply;
 use crate::converge::events::store;
-use crate::cut::unpack;
+use crate::cut::{Groups, all_sales, unpack};
 
 /// One season ticket, and the events that may have a part of it.
 struct Ticket<'a> {
@@ -40,10 +39,9 @@ struct Ticket<'a> {
 }
 
 /// Returns a note for each season ticket about which the operator has to act.
-pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<Vec<String>> {
-    let stored = groups.values().flat_map(|state| &state.sales);
-    let stored = stored.filter(|sale| sale.frozen.is_none());
-    let stored: BTreeMap<_, _> = stored.map(|sale| (SaleId(sale.sale_id), sale)).collect();
+pub fn settle(groups: &mut Groups) -> anyhow::Result<Vec<String>> {
+    let stored = all_sales(groups).filter(|sale| sale.frozen.is_none());
+    let stored = stored.map(|sale| (SaleId(sale.sale_id), sale)).collect_map();
     // Collect every season ticket, keyed by its first event and order, with the other events that it involves.
     let (mut sales, mut tickets) = (BTreeMap::new(), BTreeMap::new());
     let mut with_transaction = BTreeSet::new();
@@ -52,8 +50,7 @@ pub fn settle(groups: &mut BTreeMap<GroupId, GroupSnapshot>) -> anyhow::Result<V
         for (order, season) in sale.image().state().seasons {
             let ticket = tickets.entry((season.terms.first, order));
             let (terms, others) = ticket.or_insert_with(|| (season.terms.clone(), BTreeSet::new()));
-            let events = season.others.iter().chain([event]);
-            others.extend(events.filter(|other| **other != terms.first));
+            others.extend(season.others.iter().chain([event]).filter(|other| **other != terms.first));
         }
         let rounds = sale.protocol().transactions().filter_map(|(_, it)| Round::of(it));
         with_transaction.extend(rounds.map(|round| (round.terms.first, round.order)));
@@ -180,8 +177,7 @@ impl Ticket<'_> {
         if !events.iter().all(|it| self.part(*it).is_some_and(is_ready)) {
             return false;
         }
-        let decide = Service::DecideSeason { order, round: PURCHASE_ROUND, refusal: None };
-        self.send(first, decide);
+        self.send(first, Service::DecideSeason { order, round: PURCHASE_ROUND, refusal: None });
         for event in self.others.clone() {
             self.settle_part(event, PURCHASE_ROUND, true);
         }
@@ -197,10 +193,9 @@ impl Ticket<'_> {
         }
         // Decide the first event's open round: abort a purchase, but commit a cancellation.
         if let Some(Season { round, .. }) = self.part(first) {
-            let reason = Rejection::SeasonTimedOut;
-            let refusal = (round == PURCHASE_ROUND).then_some(Refusal { event: first, why: reason });
-            let decide = Service::DecideSeason { order, round, refusal };
-            self.send(first, decide);
+            let refusal = Refusal { event: first, why: Rejection::SeasonTimedOut };
+            let refusal = (round == PURCHASE_ROUND).then_some(refusal);
+            self.send(first, Service::DecideSeason { order, round, refusal });
         }
         let round = self.part(first).map_or(PURCHASE_ROUND, |part| part.round);
         for event in self.others.clone() {

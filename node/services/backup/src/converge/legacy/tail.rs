@@ -4,12 +4,13 @@
 use onsale_actors::codec::command::Scratch;
 use onsale_actors::codec::record::{self, Records};
 use onsale_core::ids::SaleId;
-use onsale_domain::command::{Command, CommandKind, Service};
+use onsale_domain::command::{CommandKind, Service};
 use onsale_log::v1 as log;
 use onsale_map::ROOT_GROUP;
 use prost::Message as _;
 
 use crate::Backup;
+use crate::cut::decode_service;
 use crate::layout::Damage;
 use crate::read_ahead::ReadAhead;
 
@@ -25,8 +26,7 @@ pub fn read(backup: &Backup, from_ms: u64, mut visit: impl FnMut(SaleId, u64, &S
             if chunk.as_ref().is_err_and(|error| error.is::<Damage>()) {
                 continue;
             }
-            let entries = chunk?.entries.into_iter();
-            let entries = entries.flat_map(|entry| log::Entry::decode(entry.payload));
+            let entries = chunk?.entries.into_iter().flat_map(|entry| log::Entry::decode(entry.payload));
             for part in entries.flat_map(|entry| entry.parts) {
                 read_part(&part, &mut visit);
             }
@@ -42,8 +42,7 @@ fn read_part(part: &log::Part, visit: &mut impl FnMut(SaleId, u64, &Service)) {
     let kinds = [CommandKind::Rebook as u8, CommandKind::Import as u8];
     for bytes in Records::new(&commands.records) {
         if kinds.contains(&record::kind_number(bytes))
-            && let Ok(request) = record::decode(bytes, &mut Scratch::default())
-            && let Command::Service(service) = request.command
+            && let Some(service) = decode_service(bytes, &mut Scratch::default())
         {
             visit(SaleId(part.sale_id), part.at_ms, &service);
         }

@@ -291,14 +291,14 @@ fn takeover_withdraws_a_grant_that_overlooked_lost_spending() {
     };
     let event = theatre.sales.get_mut(&SaleId(3)).unwrap();
     apply(event, PartnerId(0), reserve.into());
-    let request = event.next_batch(SaleId(3), organiser());
+    let request = event.protocol().next_batch(SaleId(3), organiser());
 
     let actor = theatre.sales.get_mut(&organiser()).unwrap();
     run(actor, request.delivery());
-    assert!(actor.next_batch(organiser(), SaleId(3)).grants_gift_card());
+    assert!(actor.protocol().next_batch(organiser(), SaleId(3)).grants_gift_card());
     let events = [1, 2, 3].map(SaleId).into();
     run(actor, Service::ResolveTakeover { epoch: NOW_MS, term: 2, events });
-    assert!(!actor.next_batch(organiser(), SaleId(3)).grants_gift_card());
+    assert!(!actor.protocol().next_batch(organiser(), SaleId(3)).grants_gift_card());
     deliver_all(&mut theatre.sales);
     assert_eq!(theatre.spend(3, 30), Err(Rejection::UnknownVoucher));
     assert_eq!((theatre.available(), theatre.liability()), (20, 20));

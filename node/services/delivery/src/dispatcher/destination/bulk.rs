@@ -10,12 +10,12 @@ use std::time::Duration;
 use onsale_api::privacy::Person;
 use onsale_auth::breaker::BreakerState;
 use onsale_post::{DeliveryError, DestinationConfig, Notification};
+use onsale_units::lock;
 use tokio::sync::{Mutex, OwnedSemaphorePermit, Semaphore};
 use tokio::time::{Instant, sleep_until};
 
 use super::{Destination, STOPPING, is_webhook, make_storable, masked, unavailable};
 use crate::dispatcher::threads;
-use crate::lock::lock;
 
 /// The timer cannot wait for less.
 const TICK: Duration = Duration::from_millis(1);

@@ -2,9 +2,10 @@
 //! it has expired or been replaced, or on another node.
 
 use std::collections::BTreeMap;
-use std::sync::{Mutex, PoisonError};
+use std::sync::Mutex;
 
 use onsale_core::ids::SaleId;
+use onsale_units::lock;
 
 use super::{Reason, Suggestion};
 
@@ -36,7 +37,7 @@ pub struct ProposalNotFound;
 
 impl Proposals {
     pub fn put(&self, sale: SaleId, proposal: Proposal) {
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = lock(&self.pending);
         if pending.len() >= SALES_MAX && !pending.contains_key(&sale) {
             let oldest = pending.iter().min_by_key(|(_, it)| it.made_at_ms);
             if let Some(oldest) = oldest.map(|(sale, _)| *sale) {
@@ -48,7 +49,7 @@ impl Proposals {
 
     /// Removes and returns a pending proposal, so that it is decided only once.
     pub fn decide(&self, sale: SaleId, id: u128, now_ms: u64) -> Result<Proposal, ProposalNotFound> {
-        let mut pending = self.pending.lock().unwrap_or_else(PoisonError::into_inner);
+        let mut pending = lock(&self.pending);
         let is_valid = |it: &Proposal| it.id == id && now_ms <= it.made_at_ms + TTL_MS;
         if pending.get(&sale).is_some_and(is_valid) {
             pending.remove(&sale).ok_or(ProposalNotFound)

@@ -6,6 +6,7 @@ pub(crate) mod attempt;
 use std::sync::atomic::{AtomicU32, Ordering};
 use std::sync::{Arc, Mutex};
 
+use onsale_units::lock;
 use opentelemetry::Context;
 use opentelemetry::context::FutureExt as _;
 use opentelemetry::trace::{SpanBuilder, SpanKind, Status, TraceContextExt as _};
@@ -15,7 +16,6 @@ use self::attempt::AttemptSpan;
 use super::Tracer;
 use super::timeline::{Batch, Timeline, number};
 use crate::trace::context;
-use crate::trace::parts::lock;
 
 /// The maximum number of gateway attempts traced for one call. A session message may address a thousand sales, and this
 /// is the only limit on the spans that other nodes export for it.

@@ -1,16 +1,14 @@
 //! `NoteReading`: audits an access to unmasked personal data. A node reveals the data only after this is in the log.
 
 use crate::command::service::{SeatsResult, check_len, no_seats};
-use crate::orders::vault::ENVELOPES_PER_COMMAND_MAX;
-use crate::sale::Sale;
+use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Vault};
 
-impl Sale {
+impl Vault {
     /// `numbers` lists the vault entries, if specific ones are read.
     pub(crate) fn note_reading(&mut self, numbers: &[u32]) -> SeatsResult {
         check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
-        self.changing = true;
-        let header = self.vault.header_mut();
+        let header = self.header_mut();
         header.readings = header.readings.saturating_add(1);
         no_seats()
     }

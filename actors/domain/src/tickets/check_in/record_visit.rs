@@ -7,7 +7,6 @@ use onsale_core::rejection::Rejection;
 use crate::command::service::{SeatsResult, no_seats};
 use crate::promotions::memberships::{CardKey, Visit};
 use crate::sale::Sale;
-use crate::sale::after_sale::EventStatus;
 
 impl Sale {
     pub(crate) fn record_visit(
@@ -17,9 +16,7 @@ impl Sale {
         needs_place: bool,
         changes: &mut Vec<Change>,
     ) -> SeatsResult {
-        if self.after_sale_header().status == EventStatus::Cancelled {
-            return Err(Rejection::EventCancelled);
-        }
+        self.check_not_cancelled()?;
         if self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
         }

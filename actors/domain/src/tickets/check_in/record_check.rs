@@ -6,19 +6,18 @@
 use onsale_core::rejection::Rejection;
 
 use crate::command::service::{SeatsResult, no_seats};
-use crate::sale::Sale;
+use crate::orders::vault::Vault;
 
-impl Sale {
-    pub(crate) fn record_check(&mut self, envelope: u32, is_match: bool) -> SeatsResult {
-        let entry = self.vault.get(envelope).ok_or(Rejection::DocumentNeeded)?;
+impl Vault {
+    pub(crate) fn record_check(&mut self, envelope: u32, is_match: bool, now_ms: u64) -> SeatsResult {
+        let entry = self.get(envelope).ok_or(Rejection::DocumentNeeded)?;
         let until_ms = entry.locked_until_ms();
-        if self.now_ms < until_ms {
+        if now_ms < until_ms {
             return Err(Rejection::TooManyGuesses { until_ms });
         }
 
-        self.changing = true;
         if !is_match {
-            self.vault.record_miss(envelope, self.now_ms);
+            self.record_miss(envelope, now_ms);
         }
         no_seats()
     }
