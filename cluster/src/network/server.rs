@@ -1,5 +1,5 @@
 //! The gRPC service that peers call: lanes (streams of Raft messages) to the local replicas, snapshot transfer, gossip,
-//! and forwarded administrative requests. Every call into Raft runs in the node's `Scope`.
+//! and forwarded administrative requests. Every call into Raft goes through `Components::enter`.
 
 mod feed;
 mod receive_snapshot;

@@ -46,7 +46,7 @@ impl TicketId {
         parts.next().is_none().then_some(number)
     }
 
-    /// Formats a ticket's number within its event, counting from 1. Users see [`TicketId::typed`] instead.
+    /// Formats a ticket's number within its event, counting from 1. Users type it with check letters.
     pub fn short(number: TicketNumber) -> String {
         let TicketNumber { order, place } = number;
         format!("{}-{}", u64::from(order) + 1, u32::from(place) + 1)

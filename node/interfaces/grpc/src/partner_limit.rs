@@ -16,8 +16,8 @@ pub(crate) struct PartnerLimit {
 }
 
 impl PartnerLimit {
-    /// A limit that the operator has chosen applies to all. The default spares the built-in shop, which limits its own
-    /// visitors, and an installation from before there was one.
+    /// The default limit spares the built-in shop, which limits its own visitors, and an installation from before there
+    /// was one. Any other limit applies to all.
     pub fn new(per_s: u32, router: &Arc<dyn Router>) -> PartnerLimit {
         let router = Arc::clone(router);
         let is_exempt = move |partner| {
