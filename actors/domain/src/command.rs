@@ -1,7 +1,7 @@
 //! The commands of a sale, and their dispatch.
 //!
 //! Each command has its own file and a row in `table.rs`. It runs in two phases: the first validates and may reject,
-//! and the second, which starts at `self.changing = true`, mutates the sale and cannot fail.
+//! and the second, which starts at `self.checks_passed = true`, mutates the sale and cannot fail.
 
 #[macro_use]
 mod declare;

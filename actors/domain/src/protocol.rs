@@ -96,7 +96,7 @@ impl Sale {
     }
 
     pub(crate) fn protocol_mut(&mut self) -> &mut Protocol {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.protocol)
     }
 

@@ -79,7 +79,7 @@ pub struct Sale {
     /// Append-only, even when a test-mode sale is reset.
     pub(crate) audit_log: ChunkedVec<Record>,
     /// Set once the current command has passed its checks and starts to change state. See `is_changing`.
-    pub(crate) changing: bool,
+    pub(crate) checks_passed: bool,
     /// Reused by `price_of`; not part of the state.
     pub(crate) pricing_buffers: (Vec<SeatRef>, Vec<PriceLocation>),
 }
@@ -111,7 +111,7 @@ impl Sale {
             extensions: Box::default(),
             note: String::new(),
             audit_log: ChunkedVec::default(),
-            changing: false,
+            checks_passed: false,
             pricing_buffers: Default::default(),
         };
         sale.raise_level(level);
@@ -166,7 +166,7 @@ impl Sale {
 
     /// Starts to change the vault.
     pub(crate) fn vault_mut(&mut self) -> &mut Vault {
-        self.changing = true;
+        self.checks_passed = true;
         &mut self.vault
     }
 

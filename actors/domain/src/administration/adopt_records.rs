@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use crate::administration::halls::Hall;
 use crate::box_office::tills::Session;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::organiser::Organiser;
 
 impl Organiser {
-    pub(crate) fn adopt_records(&mut self, sessions: &[Arc<Session>], halls: &[Hall], is_last: bool) -> SeatsResult {
+    pub(crate) fn adopt_records(&mut self, sessions: &[Arc<Session>], halls: &[Hall], is_last: bool) -> CommandResult {
         self.adopt(sessions, halls);
         self.is_migrated |= is_last;
-        no_seats()
+        success()
     }
 }

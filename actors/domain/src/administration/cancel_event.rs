@@ -4,14 +4,14 @@
 use onsale_core::change::Change;
 use onsale_core::rejection::Phase;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 use crate::sale::after_sale::EventStatus;
 
 impl Sale {
-    pub(crate) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn cancel_event(&mut self, changes: &mut Vec<Change>) -> CommandResult {
         self.check_not_gift_cards()?;
-        self.changing = true;
+        self.checks_passed = true;
         let header = &mut self.after_sale.header;
         // Resetting `swept` makes `SweepOrders` start again at the first order.
         if header.status != EventStatus::Cancelled {
@@ -21,6 +21,6 @@ impl Sale {
         if self.phase != Phase::Closed {
             self.set_phase(Phase::Closed, changes);
         }
-        no_seats()
+        success()
     }
 }

@@ -5,14 +5,14 @@ use std::sync::Arc;
 use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::promotions::memberships::MembershipChange;
 use crate::sale::Sale;
 
 const CARDS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(crate) fn change_memberships(&mut self, change: &MembershipChange) -> SeatsResult {
+    pub(crate) fn change_memberships(&mut self, change: &MembershipChange) -> CommandResult {
         let is_plan = self.membership_plan().is_some();
         match change {
             MembershipChange::Plan { plan } => {
@@ -37,6 +37,6 @@ impl Sale {
                 }
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -3,7 +3,7 @@
 use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::gift_cards::Issue;
 use crate::sale::Sale;
 
@@ -17,7 +17,7 @@ impl Sale {
                 && self.price_list().is_some_and(|(_, it)| it.list.suits_gift_cards())
     }
 
-    pub(crate) fn issue_gift_cards(&mut self, organiser: SaleId, secret: [u8; 32], issue: &Issue) -> SeatsResult {
+    pub(crate) fn issue_gift_cards(&mut self, organiser: SaleId, secret: [u8; 32], issue: &Issue) -> CommandResult {
         self.check_gift_organiser(organiser)?;
         self.check_no_import()?;
         if *issue == Issue::Sell && !self.can_sell_gift_cards() {
@@ -30,6 +30,6 @@ impl Sale {
             Issue::Sell => self.start_selling_gift_cards(),
             Issue::Convert { vouchers } => vouchers.iter().for_each(|key| self.convert_voucher(*key)),
         }
-        no_seats()
+        success()
     }
 }

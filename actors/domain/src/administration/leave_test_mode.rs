@@ -5,7 +5,7 @@ use onsale_core::change::{Change, Fact};
 use onsale_core::features::Feature;
 use onsale_core::rejection::{Phase, Rejection};
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::command::{Command, Request};
 use crate::sale::Sale;
 
@@ -15,14 +15,14 @@ impl Sale {
         request: &Request<'_>,
         secret: [u8; 32],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         if !self.rules().test_mode {
             return Err(Rejection::OnlyInTestMode);
         }
         self.check_not_cancelled()?;
         self.check_no_import()?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.withdraw_from_baskets();
         self.release_all_holds(request, changes);
         let ends_transfers = self.has(Feature::PracticeTransfers);
@@ -54,7 +54,7 @@ impl Sale {
             _ => Phase::Announced,
         };
         self.set_phase(phase, changes);
-        no_seats()
+        success()
     }
 
     /// Returns whether the waiting room has had a visitor or reached its opening time.

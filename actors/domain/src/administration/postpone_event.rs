@@ -7,7 +7,7 @@ use onsale_core::change::Change;
 use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 use crate::sale::after_sale::EventStatus;
 
@@ -17,18 +17,18 @@ impl Sale {
         starts_at_ms: u64,
         answer_until_ms: u64,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         match self.after_sale_header().status {
             EventStatus::Cancelled => return Err(Rejection::EventCancelled),
             EventStatus::Postponed { starts_at_ms: start, answer_until_ms: until, .. }
                 if (start, until) == (starts_at_ms, answer_until_ms) =>
             {
-                return no_seats();
+                return success();
             }
             _ => {}
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let old_start_ms = self.event_starts_ms();
         self.offer_refunds(starts_at_ms, answer_until_ms);
         if self.has(Feature::Schedules) {
@@ -37,7 +37,7 @@ impl Sale {
         }
         self.reschedule_payments(true, changes);
         self.reschedule_reservations(old_start_ms, changes);
-        no_seats()
+        success()
     }
 
     /// Schedules a notification for every existing order, and makes these orders fully refundable.

@@ -21,7 +21,7 @@ impl Sale {
         if self.phase == Phase::Announced {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        self.changing = true;
+        self.checks_passed = true;
         self.orders.clear(&self.seating, self.now_ms);
         if self.has(Feature::OrderFeed) {
             self.orders.start_feed_epoch();

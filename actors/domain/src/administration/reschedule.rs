@@ -6,17 +6,17 @@ use onsale_core::change::Change;
 use onsale_core::rejection::Rejection;
 
 use super::set_policy::VERSIONS_MAX;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::event::directory::{DirectoryEntry, NewSchedule, RuleSlots};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn reschedule(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn reschedule(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> CommandResult {
         if self.organiser().is_some() {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
         if self.directory_version() != new.replaces {
-            return no_seats();
+            return success();
         }
         self.check_protocol_capacity()?;
         if let Some(policy) = &new.policy {
@@ -30,7 +30,7 @@ impl Sale {
             self.set_prices(&Arc::new(RuleSlots::apply(&new.price_slots, &prices)))?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         if let Some(policy) = &new.policy {
             self.put_policy(Arc::clone(policy));
         }
@@ -41,7 +41,7 @@ impl Sale {
         self.extensions.directory_entry.as_ref().map_or(0, |it| it.version)
     }
 
-    pub(crate) fn put_directory_entry(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn put_directory_entry(&mut self, new: &NewSchedule, changes: &mut Vec<Change>) -> CommandResult {
         let version = self.directory_version();
         self.extensions.directory_entry = Some(DirectoryEntry {
             version: version.saturating_add(1).max(new.entry.version).max(self.now_ms),

@@ -2,11 +2,11 @@
 
 use onsale_core::change::Change;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn start_resolver(&mut self, epoch: u64, since_ms: u64, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn start_resolver(&mut self, epoch: u64, since_ms: u64, changes: &mut Vec<Change>) -> CommandResult {
         if self.protocol().serial.epoch != epoch {
             let latest = self.now_ms.saturating_add(1) << 16;
             let protocol = self.protocol_mut();
@@ -19,6 +19,6 @@ impl Sale {
             self.restate(since_ms, changes);
             self.on_data_lost();
         }
-        no_seats()
+        success()
     }
 }

@@ -3,7 +3,7 @@
 use onsale_core::change::Change;
 use onsale_core::ids::SaleId;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::sale::Sale;
 
 impl Sale {
@@ -14,7 +14,7 @@ impl Sale {
         term: u64,
         events: &[SaleId],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         if self.protocol().serial.epoch != epoch {
             self.distrust_gift_book(events);
         }

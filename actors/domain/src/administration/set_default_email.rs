@@ -5,14 +5,14 @@
 //! A *destination* is a webhook endpoint, email server or SMS service, and its *position* is its progress through the
 //! outbox.
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn set_default_email(&mut self, destination: &String) -> SeatsResult {
+    pub(crate) fn set_default_email(&mut self, destination: &String) -> CommandResult {
         check_texts([destination])?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let header = &mut self.after_sale.header;
         if header.uses_default_email()
             && let Some(position) = header.positions.first_mut()
@@ -21,6 +21,6 @@ impl Sale {
         }
         header.default_email.clone_from(destination);
         self.sync_positions();
-        no_seats()
+        success()
     }
 }

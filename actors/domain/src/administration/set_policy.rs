@@ -6,7 +6,7 @@ use std::sync::Arc;
 use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::event::policy::Policy;
 use crate::event::schedule::Timetable;
 use crate::sale::Sale;
@@ -29,14 +29,14 @@ impl Sale {
         check_len(self.after_sale_header().policies.len(), VERSIONS_MAX)
     }
 
-    pub(crate) fn set_policy(&mut self, policy: &Arc<Policy>) -> SeatsResult {
+    pub(crate) fn set_policy(&mut self, policy: &Arc<Policy>) -> CommandResult {
         self.check_policy(policy)?;
         if self.policy() == policy {
-            return no_seats();
+            return success();
         }
         match self.seating.check_inventory(&policy.inventory, &self.venue) {
             Ok(roles) => {
-                self.changing = true;
+                self.checks_passed = true;
                 self.seating.set_roles(roles);
             }
             Err(Rejection::InventoryInUse) if self.has(Feature::PlanRevisions) => {
@@ -45,13 +45,13 @@ impl Sale {
                 if !revised.sections.is_empty() || !self.seating.changed_owners(&revised).is_empty() {
                     return Err(Rejection::InventoryInUse);
                 }
-                self.changing = true;
+                self.checks_passed = true;
                 self.seating.install(revised);
             }
             Err(rejection) => return Err(rejection),
         }
         self.put_policy(Arc::clone(policy));
-        no_seats()
+        success()
     }
 
     pub(crate) fn put_policy(&mut self, policy: Arc<Policy>) {

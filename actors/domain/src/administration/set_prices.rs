@@ -56,7 +56,7 @@ impl Sale {
             return Ok(self.done(0, SeatRuns::default()));
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         self.has_after_sale = true;
         if !has_room {
             self.orders.drop_unused_lists(&self.seating);

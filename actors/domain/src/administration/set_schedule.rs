@@ -3,21 +3,21 @@
 
 use onsale_core::change::Change;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::schedule::Schedule;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn set_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> CommandResult {
         // An event that owns its date does not take it from the map.
         if self.extensions.directory_entry.is_some() {
-            return no_seats();
+            return success();
         }
         self.put_schedule(schedule, changes)
     }
 
-    pub(crate) fn put_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> SeatsResult {
-        self.changing = true;
+    pub(crate) fn put_schedule(&mut self, schedule: Schedule, changes: &mut Vec<Change>) -> CommandResult {
+        self.checks_passed = true;
         let before = self.after_sale.header.schedule.replace(schedule).unwrap_or_default();
         // `moves` counts the changes of date or venue.
         let has_moved = schedule.moves > before.moves;
@@ -30,6 +30,6 @@ impl Sale {
         self.reschedule_payments(has_moved, changes);
         self.reschedule_reservations(before.starts_at_ms, changes);
         self.open_if_due(changes);
-        no_seats()
+        success()
     }
 }

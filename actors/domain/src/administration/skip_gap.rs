@@ -14,7 +14,7 @@ use onsale_core::hold::Hold;
 use onsale_core::ids::{HoldId, OrderId};
 use onsale_core::orders::{Payment, Payments, Stage, WaitStage};
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 /// A shorter gap keeps nobody from uploading a bank statement.
@@ -54,10 +54,10 @@ impl Sale {
         }
     }
 
-    pub(crate) fn skip_gap(&mut self, since_ms: u64, to_ms: u64, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn skip_gap(&mut self, since_ms: u64, to_ms: u64, changes: &mut Vec<Change>) -> CommandResult {
         let gap_ms = to_ms.min(TIME_MAX_MS).saturating_sub(self.now_ms);
         if gap_ms == 0 {
-            return no_seats();
+            return success();
         }
         // A deadline above `TIME_MAX_MS` marks a hold that never expires, so there is nothing to postpone.
         let is_recent = |hold: &Hold| hold.placed_at_ms > since_ms && hold.deadline_ms <= TIME_MAX_MS;
@@ -76,7 +76,7 @@ impl Sale {
         let overdue = self.overdue_transfers(self.now_ms, self.now_ms.saturating_add(gap_ms));
         let overdue = Vec::from_iter(overdue.filter(|(order, _)| !orders.contains(order)));
 
-        self.changing = true;
+        self.checks_passed = true;
         for (order, until_ms) in overdue {
             self.keep_transfer(order, until_ms, changes);
         }
@@ -98,7 +98,7 @@ impl Sale {
         self.expire_due(changes);
         self.run_room_timers(changes);
         self.open_if_due(changes);
-        no_seats()
+        success()
     }
 }
 

@@ -11,7 +11,7 @@ use onsale_core::change::Change;
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::Cause;
 use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
@@ -21,8 +21,8 @@ use crate::sale::after_sale::{LeaseStage, ReversalReason};
 const BATCH_MAX: u32 = 250;
 
 impl Sale {
-    pub(crate) fn sweep_orders(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
-        self.changing = true;
+    pub(crate) fn sweep_orders(&mut self, changes: &mut Vec<Change>) -> CommandResult {
+        self.checks_passed = true;
         let first = self.after_sale_header().swept;
         let end = first.saturating_add(self.orders_to_sweep().min(BATCH_MAX));
         for number in (first..end).skip(planted(Bug::SweepSkipsOne).into()) {
@@ -50,7 +50,7 @@ impl Sale {
         self.sweep_slow_payments(BATCH_MAX, changes);
         self.notify_waitlist();
         self.expire_groups(BATCH_MAX, changes);
-        no_seats()
+        success()
     }
 
     /// Refunds the resale premium of an order that has already ended, so that cancelling the event undoes a whole chain

@@ -9,15 +9,15 @@ use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 use crate::sale::after_sale::{Lease, LeaseStage};
 
 impl Sale {
-    pub(crate) fn end_lease(&mut self, order: OrderId, accepted: u32, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn end_lease(&mut self, order: OrderId, accepted: u32, changes: &mut Vec<Change>) -> CommandResult {
         let Lease { stage, until_ms, .. } = *self.lease(order)?;
         if stage != LeaseStage::Open {
-            return no_seats();
+            return success();
         }
         if self.now_ms < until_ms && !planted(Bug::LeaseEndedEarly) {
             return Err(Rejection::LeaseRunning { until_ms });

@@ -10,7 +10,7 @@ use onsale_core::inventory::Trip;
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::exchanges::CounterQuote;
 use crate::exchanges::make_deal::CounterExchange;
 use crate::orders::till::Purpose;
@@ -26,7 +26,7 @@ impl Sale {
         Ok(self.check_counter_move(cmd, now_ms.max(self.now_ms))?.1)
     }
 
-    pub(crate) fn exchange_at_counter(&mut self, cmd: &CounterExchange, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn exchange_at_counter(&mut self, cmd: &CounterExchange, changes: &mut Vec<Change>) -> CommandResult {
         let (deal, quote, house_seats) = self.check_counter_move(cmd, self.now_ms)?;
         quote.check(cmd.difference)?;
         let new = self.orders.check_new(cmd.new_order)?;

@@ -12,7 +12,7 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::price::Price;
 
 use crate::command::Request;
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::event::on_sale::SaleAction;
 use crate::holds::cart::CounterCart;
 use crate::sale::Sale;
@@ -24,7 +24,7 @@ impl Sale {
         hold: HoldId,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         // A cart that replaces a live hold keeps that hold's ID and channel. Counter buyers are anonymous
         // (`BuyerId(0)`).
         let old = match cart.replaces.filter(|id| self.seating.hold(*id).is_some()) {

@@ -6,7 +6,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId};
 
 use crate::command::Request;
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::holds::cart::CounterCart;
 use crate::sale::Sale;
 
@@ -18,7 +18,7 @@ impl Sale {
         hold: HoldId,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         // A cart that replaces a live hold keeps that hold's ID, and so stays with the order that it had.
         self.hold_in_party(order, hold, |sale| sale.hold_at_counter(request, hold, cart, changes))
     }

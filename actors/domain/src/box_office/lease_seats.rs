@@ -12,7 +12,7 @@ use onsale_core::price::PurchaseOptions;
 use onsale_core::rejection::Rejection;
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, check_len};
+use crate::command::service::{CommandResult, check_len};
 use crate::event::on_sale::SaleAction;
 use crate::event::policy::SellerKind;
 use crate::sale::Sale;
@@ -28,7 +28,7 @@ impl Sale {
         seats: &[SeatRun],
         until_ms: u64,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.check_on_sale(SaleAction::Counter, [], self.now_ms)?;
         self.check_not_gift_cards()?;
         let seller = self.policy().seller(request.partner);

@@ -10,7 +10,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::event::queries::EventQuery;
 use crate::exchanges::CounterQuote;
 use crate::orders::till::{Purpose, Tender};
@@ -114,7 +114,7 @@ impl Sale {
         }
     }
 
-    pub(crate) fn refund_at_counter(&mut self, cmd: &CounterRefund, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn refund_at_counter(&mut self, cmd: &CounterRefund, changes: &mut Vec<Change>) -> CommandResult {
         let plan = self.check_counter_refund(cmd.order, &cmd.places, cmd.terms, self.now_ms)?;
         let quote = self.counter_quote(&plan, 0);
         quote.check(cmd.difference)?;

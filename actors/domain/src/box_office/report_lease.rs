@@ -13,7 +13,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::price::{prorate, sum};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::Cause;
 use crate::orders::TicketRecord;
 use crate::returns::removal::Repricing;
@@ -27,7 +27,7 @@ impl Sale {
         sold: &[u16],
         is_last: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let is_open = self.lease(order)?.stage == LeaseStage::Open;
         let issued = self.issued_ticket_count(order);
         if sold.iter().any(|place| u32::from(*place) >= issued) {
@@ -36,7 +36,7 @@ impl Sale {
         let mut tickets = self.tickets(order).unwrap_or_default();
         tickets.sort_unstable_by_key(|ticket| ticket.number);
 
-        self.changing = true;
+        self.checks_passed = true;
         let mut newly_lost = Vec::new();
         self.change_lease(order, |lease| {
             // A deliberate bug for mutation tests, which is never active in production.
@@ -58,7 +58,7 @@ impl Sale {
         if is_open && is_last {
             return self.close_lease(order, LeaseStage::Reported, changes);
         }
-        no_seats()
+        success()
     }
 
     /// Records a refund for tickets that were reclaimed as unsold although buyers had paid for them. The box office
@@ -109,8 +109,8 @@ impl Sale {
         self.change_after_sale_record(order, |record| record.lease.iter_mut().for_each(change));
     }
 
-    pub(crate) fn close_lease(&mut self, order: OrderId, stage: LeaseStage, changes: &mut Vec<Change>) -> SeatsResult {
-        self.changing = true;
+    pub(crate) fn close_lease(&mut self, order: OrderId, stage: LeaseStage, changes: &mut Vec<Change>) -> CommandResult {
+        self.checks_passed = true;
         self.change_lease(order, |lease| lease.stage = stage);
         let unsold = self.unreported(order);
         match self.check_removal(order, &unsold, Repricing::Keep) {
@@ -130,7 +130,7 @@ impl Sale {
                 self.post(Cause::Return, order);
                 Ok(seats)
             }
-            _ => no_seats(),
+            _ => success(),
         }
     }
 }

@@ -16,7 +16,7 @@ use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
 use crate::command::Request;
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::exchanges::make_deal::{MakeDeal, Payer};
 use crate::orders::GroupStage;
 use crate::orders::till::{Purpose, Tender};
@@ -55,7 +55,7 @@ impl Sale {
         voucher: Option<(u128, i64)>,
         contact: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.with_till_entries(tender, Purpose::Sale, &[order], |sale| {
             let held = sale.check_counter_hold(hold, request.partner)?;
             sale.check_checkout(held.hold())?;

@@ -5,7 +5,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::{PartnerId, SaleId};
 
 use crate::box_office::CounterSale;
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::sale::Sale;
 
 impl Sale {
@@ -16,7 +16,7 @@ impl Sale {
         events: &[SaleId],
         prices: &[i64],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let seats = self.buy_season(partner, hold, order, events, payment, changes)?;
         let shares = Vec::from_iter(events.iter().copied().zip(prices.iter().copied()));
         self.begin_round(order, Some((tender, shares.as_slice())), changes);

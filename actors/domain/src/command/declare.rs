@@ -71,7 +71,7 @@ macro_rules! commands {
                 }
             }
 
-            pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> SeatsResult {
+            pub(super) fn apply(&self, $sale: &mut Sale, $request: &Request<'_>, $changes: &mut Vec<Change>) -> CommandResult {
                 let ($partner, $now_ms) = ($request.partner, $sale.now_ms);
                 match self {
                     $($( Service::$kind $({ $( $field, )* $($( $added, )+)? })? => $apply, )?)*

@@ -50,10 +50,10 @@ impl From<Service> for super::Command<'static> {
 }
 
 /// The seats that a command has released or sold, or its rejection.
-pub(crate) type SeatsResult = Result<SeatRuns, Rejection>;
+pub(crate) type CommandResult = Result<SeatRuns, Rejection>;
 
 /// Returns the success of a command that affects no seats.
-pub(crate) fn no_seats() -> SeatsResult {
+pub(crate) fn success() -> CommandResult {
     Ok(SeatRuns::default())
 }
 

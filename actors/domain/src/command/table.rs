@@ -27,7 +27,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::ticket::TicketNumber;
 
-use super::service::SeatsResult;
+use super::service::CommandResult;
 use super::{CallerKind, CommandInfo, MetricCategory, Request, Retry, SeatEffect};
 use crate::administration::halls::Hall;
 use crate::administration::import::{Manifest, Step};

@@ -4,18 +4,18 @@ use std::sync::Arc;
 
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::tags::TagChange;
 use crate::sale::organiser::Organiser;
 
 impl Organiser {
-    pub(crate) fn change_tags(&mut self, change: &TagChange) -> SeatsResult {
+    pub(crate) fn change_tags(&mut self, change: &TagChange) -> CommandResult {
         if let TagChange::Delete { id } = change
             && self.mailings.needs_tag(*id)
         {
             return Err(Rejection::ReferenceInUse);
         }
         Arc::make_mut(&mut self.customers).change_tags(change)?;
-        no_seats()
+        success()
     }
 }

@@ -3,18 +3,18 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::Key;
 use crate::customers::consents::Source;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn confirm_consent(&mut self, key: Key, source: Source, envelope: &Arc<Envelope>) -> SeatsResult {
+    pub(crate) fn confirm_consent(&mut self, key: Key, source: Source, envelope: &Arc<Envelope>) -> CommandResult {
         self.vault.check_new(envelope)?;
         let customers = &self.organiser_mut()?.customers;
         if customers.has_confirmed(key, source) {
-            return no_seats();
+            return success();
         }
         customers.check_request(key, source)?;
 
@@ -24,6 +24,6 @@ impl Sale {
         for old in customers.confirm(key, source, number, now_ms) {
             self.vault.remove(old);
         }
-        no_seats()
+        success()
     }
 }

@@ -10,7 +10,7 @@ use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::outbox::{OutboxTopic, SlowPaymentStage};
 use crate::orders::season_part::SeasonStatus;
 use crate::orders::vault::{Envelope, Origin, Tag, VaultEntry};
@@ -33,13 +33,13 @@ pub struct Correction {
 stored!(Correction: order replaces contact email_changes keeps_codes by_staff is_dry_run);
 
 impl Sale {
-    pub(crate) fn correct_order_contact(&mut self, correction: &Correction) -> SeatsResult {
+    pub(crate) fn correct_order_contact(&mut self, correction: &Correction) -> CommandResult {
         let (order, contact) = (correction.order, &correction.contact);
         self.vault.check_new(contact)?;
         let number = self.contact_number(order).ok_or(Rejection::UnknownOrder)?;
         let old = self.vault.get(number).ok_or(Rejection::UnknownOrder)?.clone();
         if old.envelope.fingerprint == contact.fingerprint {
-            return no_seats();
+            return success();
         } else if old.envelope.fingerprint() != correction.replaces {
             return Err(Rejection::AlreadyNamed);
         }
@@ -53,7 +53,7 @@ impl Sale {
         let email_changes = self.email_changes(order).max(correction.email_changes).saturating_add(1);
         let seller = self.orders.get(order).map(|it| it.partner);
         if correction.is_dry_run {
-            return no_seats();
+            return success();
         }
 
         match seller {
@@ -61,13 +61,13 @@ impl Sale {
                 self.describe_order(seller, order, Some(contact), &String::new())?;
             }
             Some(_) => {
-                self.changing = true;
+                self.checks_passed = true;
                 let entry = VaultEntry::new(old.partner, Origin::Order { order }, contact, self.now_ms);
                 let new = self.vault.store(VaultEntry { by_staff: old.by_staff, replaces: Some(number), ..entry });
                 self.change_after_sale_record(order, |record| record.contact = Some(new));
             }
             None => {
-                self.changing = true;
+                self.checks_passed = true;
                 self.vault.remove(number);
                 // The link keeps the customer's ID, even if the subject changes.
                 self.vault.push(Some(VaultEntry {
@@ -96,7 +96,7 @@ impl Sale {
                 self.replace_buyers_codes(order);
             }
         }
-        no_seats()
+        success()
     }
 
     /// Removes the details of abandoned attempts to pay for the same hold, which have the old address too.

@@ -6,23 +6,23 @@
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
     /// `contact` is the fingerprint of the contact that the calling node has checked.
-    pub(crate) fn disown_order(&mut self, order: OrderId, contact: u128, is_disowned: bool) -> SeatsResult {
+    pub(crate) fn disown_order(&mut self, order: OrderId, contact: u128, is_disowned: bool) -> CommandResult {
         let current = self.contact_entry(order);
         if current.is_none_or(|it| it.envelope.fingerprint() != contact) {
             return Err(Rejection::UnknownOrder);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         if is_disowned {
             self.corrections_mut().disowned.insert(order);
         } else {
             self.corrections_mut().disowned.remove(&order);
         }
-        no_seats()
+        success()
     }
 }

@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::Key;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn erase_consents(&mut self, keys: &[Key]) -> SeatsResult {
+    pub(crate) fn erase_consents(&mut self, keys: &[Key]) -> CommandResult {
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.erase_consents(*key)));
         self.organiser_mut()?.drop_erased_recipients();
         let erased = self.vault.erase(&envelopes);
         let header = self.vault.header_mut();
         header.erased = header.erased.saturating_add(erased);
-        no_seats()
+        success()
     }
 }

@@ -3,12 +3,12 @@
 use onsale_core::rejection::Rejection;
 
 use super::{CHANGED, CustomerId, Customers};
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 
 const KEYS_MAX: u32 = 50;
 
 impl Customers {
-    pub(crate) fn merge_customers(&mut self, customer: CustomerId, duplicate: CustomerId) -> SeatsResult {
+    pub(crate) fn merge_customers(&mut self, customer: CustomerId, duplicate: CustomerId) -> CommandResult {
         if customer == duplicate || !self.has(customer) || !self.has(duplicate) {
             return Err(CHANGED);
         }
@@ -22,6 +22,6 @@ impl Customers {
         for (key, _) in Vec::from_iter(self.keys_of(duplicate)) {
             self.link(key, customer, true);
         }
-        no_seats()
+        success()
     }
 }

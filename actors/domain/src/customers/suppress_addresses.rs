@@ -2,19 +2,19 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::customers::Key;
 use crate::customers::mailings::WINDOW;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn suppress_addresses(&mut self, keys: &[Key]) -> SeatsResult {
+    pub(crate) fn suppress_addresses(&mut self, keys: &[Key]) -> CommandResult {
         check_len(keys.len(), WINDOW)?;
         let now_ms = self.now_ms;
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         for key in keys {
             customers.suppress(*key, now_ms);
         }
-        no_seats()
+        success()
     }
 }

@@ -4,12 +4,12 @@ use std::sync::Arc;
 
 use onsale_core::features::Feature;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::Update;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn update_customers(&mut self, update: &Update) -> SeatsResult {
+    pub(crate) fn update_customers(&mut self, update: &Update) -> CommandResult {
         let (now_ms, takes_all) = (self.now_ms, self.has(Feature::AllLateRecipients));
         let organiser = self.organiser_mut()?;
         let mut late = Vec::new();
@@ -28,6 +28,6 @@ impl Sale {
         for number in ended {
             self.vault.remove(number);
         }
-        no_seats()
+        success()
     }
 }

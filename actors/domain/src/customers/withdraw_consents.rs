@@ -2,18 +2,18 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::Key;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn withdraw_consents(&mut self, keys: &[Key], by_staff: bool) -> SeatsResult {
+    pub(crate) fn withdraw_consents(&mut self, keys: &[Key], by_staff: bool) -> CommandResult {
         let now_ms = self.now_ms;
         let customers = Arc::make_mut(&mut self.organiser_mut()?.customers);
         let envelopes = Vec::from_iter(keys.iter().flat_map(|key| customers.withdraw(*key, by_staff, now_ms)));
         for number in envelopes {
             self.vault.remove(number);
         }
-        no_seats()
+        success()
     }
 }

@@ -11,7 +11,7 @@ impl Sale {
         if self.phase != Phase::Open {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        self.changing = true;
+        self.checks_passed = true;
         self.set_phase(Phase::Paused, changes);
         Ok(self.done(0, SeatRuns::default()))
     }

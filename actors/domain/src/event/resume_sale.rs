@@ -11,7 +11,7 @@ impl Sale {
         if self.phase != Phase::Paused {
             return Err(Rejection::PhaseForbids { phase: self.phase });
         }
-        self.changing = true;
+        self.checks_passed = true;
         self.set_phase(Phase::Open, changes);
         Ok(self.done(0, SeatRuns::default()))
     }

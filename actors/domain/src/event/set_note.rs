@@ -7,7 +7,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn set_note(&mut self, note: &str) -> Result<Done, Rejection> {
-        self.changing = true;
+        self.checks_passed = true;
         self.note = note.to_owned();
         Ok(self.done(0, SeatRuns::default()))
     }

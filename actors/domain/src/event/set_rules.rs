@@ -15,7 +15,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn set_rules(&mut self, rules: &SaleRules, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         self.seating.check_rules(rules)?;
-        self.changing = true;
+        self.checks_passed = true;
         let is_shared = self.seating.rules().shared_buyers;
         let mut rules = rules.clone();
         // A node that has not seen `LeaveTestMode` yet must not undo it.

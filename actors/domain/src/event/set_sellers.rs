@@ -4,16 +4,16 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::sellers::Sellers;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn set_sellers(&mut self, sellers: &Arc<Sellers>) -> SeatsResult {
+    pub(crate) fn set_sellers(&mut self, sellers: &Arc<Sellers>) -> CommandResult {
         if sellers.supersedes(self.extensions.sellers.as_deref()) {
-            self.changing = true;
+            self.checks_passed = true;
             self.extensions.sellers = Some(Arc::clone(sellers));
         }
-        no_seats()
+        success()
     }
 }

@@ -8,7 +8,7 @@ use onsale_core::change::Change;
 use onsale_core::rejection::Rejection;
 
 use crate::command::Work;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::exchanges::between_events::{Exchange, ExchangeWork};
 use crate::exchanges::check_even;
 use crate::orders::vault::{Envelope, Origin};
@@ -21,11 +21,11 @@ impl Sale {
         exchange: &Exchange,
         note: Option<&Arc<Envelope>>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let trade_in = &exchange.trade_in;
         let (order, new_order) = (trade_in.order, trade_in.new_order);
         if self.rebooked(order, new_order).is_some() || self.exchange_transaction(order, new_order).is_some() {
-            return no_seats();
+            return success();
         }
         if trade_in.new_event == exchange.old_event {
             return Err(Rejection::UnknownHold);
@@ -42,7 +42,7 @@ impl Sale {
         self.vault.check_all(note.into_iter())?;
         let inheritance = self.inheritance(exchange, &old, self.now_ms)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let owner = old.order.partner;
         let mut work = ExchangeWork {
             exchange: exchange.clone(),
@@ -61,6 +61,6 @@ impl Sale {
             work: Work::Exchange(Box::new(work)),
         };
         self.begin_transaction(plan, changes);
-        no_seats()
+        success()
     }
 }

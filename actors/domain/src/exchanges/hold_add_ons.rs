@@ -8,7 +8,7 @@ use onsale_core::ids::{BuyerId, HoldId, OrderId};
 use onsale_core::price::PurchaseOptions;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::command::{CommandKind, Request};
 use crate::holds::add_ons::PARTY_MAX;
 use crate::orders::parties::Party;
@@ -28,7 +28,7 @@ impl Sale {
         order: OrderId,
         AddOnHold { hold, buyer, lines, options }: AddOnHold<'_>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.orders.check_paid(order, request.partner)?;
         let is_add_on =
             |line: &HoldLine| matches!(line, HoldLine::General { section, .. } if self.seating.is_add_on(*section));
@@ -66,8 +66,8 @@ impl Sale {
         &mut self,
         order: OrderId,
         hold: HoldId,
-        place: impl FnOnce(&mut Sale) -> SeatsResult,
-    ) -> SeatsResult {
+        place: impl FnOnce(&mut Sale) -> CommandResult,
+    ) -> CommandResult {
         self.check_takes_add_ons(order)?;
         self.check_new_hold_id(hold)?;
         let size = |it: &Party| it.orders.len().saturating_add(it.holds.len());
@@ -75,7 +75,7 @@ impl Sale {
             return Err(Rejection::TooMuchToKeep { max: PARTY_MAX as u32 });
         }
         // If `place` fails, `settle_add_ons` removes the link before the command ends.
-        self.changing = true;
+        self.checks_passed = true;
         let links = self.add_on_links();
         let key = links.link_order(order, order);
         links.link_hold(hold, key);

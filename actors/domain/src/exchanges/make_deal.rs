@@ -26,7 +26,7 @@ use onsale_core::stored;
 pub use quote::{DealQuote, ResaleQuote};
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::TicketRecord;
 use crate::sale::Sale;
@@ -73,7 +73,7 @@ impl Sale {
         request: &Request<'_>,
         cmd: &MakeDeal,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let owner = self.transient_hold(cmd.hold, cmd.buyer, request.partner, request.channel);
         let checked = self.check_deal(&cmd.deal, cmd.order, owner, self.now_ms)?;
         self.orders.check_no_open_payment(cmd.hold)?;
@@ -103,7 +103,7 @@ impl Sale {
         let hold = self.seating.hold(cmd.hold).unwrap_or(&checked.owner);
         let slow = self.check_slow_payment(cmd.order, hold, provider, Some(&cmd.deal))?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let money = Money { currency: self.currency(), amount: checked.due };
         self.release_gift_card(cmd.hold, Some(cmd.order));
         let deal = Some(Box::new(cmd.deal.clone()));
@@ -118,7 +118,7 @@ impl Sale {
         }
         self.enable_slow_payment(cmd.order, slow, changes);
         self.flag_excess_attempts(cmd.order, checked.owner.partner, checked.owner.buyer);
-        no_seats()
+        success()
     }
 
     /// Validates a deal again when its payment has arrived. Deadlines are evaluated as of the original request.
@@ -140,7 +140,7 @@ impl Sale {
         reference: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
-        self.changing = true;
+        self.checks_passed = true;
         let CheckedDeal { due, owner, trade, target, price, mut lineage } = checked;
         // 1. While the old tickets still exist, record what the new order inherits. `lineage` links it to the purchase
         // whose discounts and refund terms it keeps.

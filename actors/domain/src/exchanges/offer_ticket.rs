@@ -8,7 +8,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::seating::SaleContext;
 use onsale_core::ticket::Ticket;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::PriceWithList;
 use crate::event::on_sale::SaleAction;
 use crate::event::policy::TransferPolicy;
@@ -25,10 +25,10 @@ impl Sale {
         order: OrderId,
         place: u16,
         price: Option<i64>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (ticket, _) = self.check_offer(partner, order, place, price, self.now_ms)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let offer = price.map(|price| Offer { price, taker: None });
         self.after_sale.ticket_records.update(ticket.number, |record| record.offer = offer);
         let cause = price.map_or(CodeChange::Withdrawn, |price| CodeChange::Offered { price });
@@ -37,7 +37,7 @@ impl Sale {
             Some(_) => self.start_resale_turns(ticket.number),
             None => self.end_resale_turns(ticket.number),
         }
-        no_seats()
+        success()
     }
 
     /// Checks an offer or its withdrawal. Returns the ticket and its highest asking price.

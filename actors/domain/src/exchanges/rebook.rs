@@ -6,7 +6,7 @@ use onsale_core::orders::Money;
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::stored;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::exchanges::{Rebooking, TradeIn};
 use crate::sale::Sale;
 
@@ -23,7 +23,7 @@ pub enum RebookStep {
 stored!(RebookStep: 1 Begin { hold price payment rebooking }, 2 Decide { trade_in }, 3 Finish { order is_agreed });
 
 impl Sale {
-    pub(crate) fn rebook(&mut self, partner: PartnerId, step: &RebookStep, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn rebook(&mut self, partner: PartnerId, step: &RebookStep, changes: &mut Vec<Change>) -> CommandResult {
         match step {
             RebookStep::Begin { hold, price, payment, rebooking } => {
                 self.begin_rebooking(partner, *hold, *price, payment, rebooking, changes)

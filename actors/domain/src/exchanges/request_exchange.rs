@@ -10,7 +10,7 @@ use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::exchanges::between_events::Exchange;
 use crate::holds::buyer_limits::{BuyerCheck, Inbox};
 use crate::orders::vault::Envelope;
@@ -42,11 +42,11 @@ impl Sale {
         provider: ShortString,
         ExchangeBuyer { contact, holders, email_changes, check }: ExchangeBuyer<'_>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (trade_in, hold, partner) = (&exchange.trade_in, exchange.hold, request.partner);
         let (order, due) = (trade_in.new_order, trade_in.total.saturating_sub(trade_in.credit));
         if self.exchange_progress(order, hold, partner).is_some() {
-            return no_seats();
+            return success();
         }
         if !exchange.by_buyer || exchange.seller != partner || exchange.old_event == trade_in.new_event {
             return Err(Rejection::UnknownHold);
@@ -99,6 +99,6 @@ impl Sale {
         } else {
             self.send_exchange_request(order);
         }
-        no_seats()
+        success()
     }
 }

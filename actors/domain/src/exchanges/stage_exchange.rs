@@ -3,7 +3,7 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::exchanges::between_events::Exchange;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
@@ -15,17 +15,17 @@ impl Sale {
         exchange: &Exchange,
         contact: Option<&Arc<Envelope>>,
         holders: &[Option<Arc<Envelope>>],
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let order = exchange.trade_in.new_order;
         if self.check_credited(order).is_err() {
-            return no_seats();
+            return success();
         }
         let (held, _) = self.check_exchange_cart(exchange)?;
         // The holders are followed by the answers for the order and for each ticket.
         let tickets = exchange.ticket_types.len();
         check_len(holders.len().saturating_sub(1), tickets.saturating_mul(2))?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.take_exchange_people(exchange);
         let holders = (0..=u16::MAX).map(Some).zip(holders.iter().map(Option::as_ref));
         for (place, person) in holders.chain([(None, contact)]) {

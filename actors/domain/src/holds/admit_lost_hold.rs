@@ -5,18 +5,18 @@ use std::sync::Arc;
 
 use onsale_core::ids::IdempotencyKey;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::on_sale::SaleAction;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn admit_lost_hold(&mut self, hold_key: u128) -> SeatsResult {
+    pub(crate) fn admit_lost_hold(&mut self, hold_key: u128) -> CommandResult {
         if self.extensions.sellers.is_some() || self.counter_only_ms().is_some() {
-            self.changing = true;
+            self.checks_passed = true;
             // The default admits every partner.
             Arc::make_mut(self.extensions.sellers.get_or_insert_default()).lost_hold_key = Some(hold_key);
         }
-        no_seats()
+        success()
     }
 
     /// Returns what the sales guard takes the `PlaceHold` with this key for.

@@ -10,7 +10,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn block_seats(&mut self, seats: &[SeatRef], changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         let found = self.seating.check_free(seats)?;
-        self.changing = true;
+        self.checks_passed = true;
         let runs = self.seating.block(found, None);
         self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
         Ok(self.done(0, response_runs(&runs)))

@@ -16,7 +16,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
         let found = self.seating.check_unowned(seats)?;
-        self.changing = true;
+        self.checks_passed = true;
         let runs = self.seating.block(found, Some(purpose));
         self.emit_seats(&runs, SeatState::Free, SeatState::Blocked, changes);
         Ok(self.done(0, response_runs(&runs)))

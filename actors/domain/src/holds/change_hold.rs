@@ -102,7 +102,7 @@ impl Sale {
         pick: impl FnOnce(&mut Sale, Option<&Price>) -> Result<(Picked, Option<NewPrice>), Rejection>,
     ) -> Result<Done, Rejection> {
         // Unlike other commands, this one mutates the sale before it validates, so a rejection must roll back.
-        self.changing = true;
+        self.checks_passed = true;
         let owner = self.seating.buyer(old.partner, old.buyer);
         let detached = self.seating.detach(old.id)?;
         let prices = self.orders.prices_mut();
@@ -143,7 +143,7 @@ impl Sale {
         let price = prices.clone_hold_price(hold.id).ok_or(Rejection::NoPrices)?;
         let price = prices.check_delivery(price, hold.channel, change.by_post, change.options)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.digest = mix(self.digest, price.total() as u64);
         prices.set_delivery(hold.id, price);
         Ok(self.done(hold.deadline_ms, hold.seats))

@@ -8,7 +8,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId};
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::holds::buyer_limits::{BuyerCheck, CAPPED, Inbox};
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
@@ -22,7 +22,7 @@ impl Sale {
         holders: &[(u16, Arc<Envelope>)],
         (check, is_transfer): (BuyerCheck, bool),
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (partner, inbox) = (request.partner, Inbox::from(&contact.tags));
         hold.map_or(Ok(()), |hold| self.orders.check_no_open_payment(hold))?;
         let displaced = self.check_buyer(request, order, hold, inbox, check, is_transfer)?;
@@ -39,6 +39,6 @@ impl Sale {
         for (unpaid, its_hold) in displaced {
             self.displace(partner, unpaid, its_hold, changes);
         }
-        no_seats()
+        success()
     }
 }

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use onsale_core::ids::{HoldId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
 
@@ -22,7 +22,7 @@ impl Sale {
         contact: Option<&Arc<Envelope>>,
         holders: &[(u16, Arc<Envelope>)],
         group: u64,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let contact = contact.map(|contact| (None, contact));
         let named = holders.iter().map(|(place, holder)| (Some(*place), holder));
         // The contact comes last, so that the holders are already set when it triggers the confirmation.
@@ -49,14 +49,14 @@ impl Sale {
         let _unused_id = self.orders.check_new(order)?;
         self.check_documents(order, hold, holders)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         // Replace any details that this partner stored for the order earlier.
         self.take_checkout(order, |_, entry| entry.partner == partner);
         for (place, envelope) in people {
             let origin = Origin::Checkout { order, hold, place, group };
             self.store_envelope(partner, origin, envelope);
         }
-        no_seats()
+        success()
     }
 
     /// Returns the buying group that was stored for a new order.

@@ -79,7 +79,7 @@ impl Sale {
         let exact = self.exact_seats(places);
         let picked = self.seating.pick(&exact.to_request(&hold), &ClosedCategories::default())?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let Hold { id, buyer, partner, channel, deadline_ms, .. } = hold;
         let runs = self.seating.place(picked, hold);
         // The ID may be that of an expired hold, which must no longer be reported as ended.

@@ -29,7 +29,7 @@ impl Sale {
     }
 
     pub(crate) fn move_deadline(&mut self, held: CheckedHold, deadline_ms: u64, changes: &mut Vec<Change>) -> SeatRuns {
-        self.changing = true;
+        self.checks_passed = true;
         let hold = held.hold().id;
         let seats = self.seating.extend(held, deadline_ms);
         self.emit(changes, Fact::HoldChanged { hold, seats: seats.seats(), deadline_ms });

@@ -16,7 +16,7 @@ impl Sale {
         take: impl FnOnce(&mut Sale, &mut Vec<Change>) -> Result<T, Rejection>,
     ) -> Result<T, Rejection> {
         let (revision, count) = (self.revision, changes.len());
-        self.changing = true;
+        self.checks_passed = true;
         let lent = self.seating.unblock_house_seats(places.as_slice());
         self.emit_seats(&lent, SeatState::Blocked, SeatState::Free, changes);
         take(self, changes).inspect_err(|_| {
@@ -34,7 +34,7 @@ impl Sale {
             _ => None,
         });
         let freed: Vec<SeatRun> = freed.collect();
-        self.changing = true;
+        self.checks_passed = true;
         let blocked = self.seating.reblock_house_seats(&freed);
         self.emit_seats(&blocked, SeatState::Free, SeatState::Blocked, changes);
     }

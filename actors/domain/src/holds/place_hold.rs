@@ -83,7 +83,7 @@ impl Sale {
         changes: &mut Vec<Change>,
     ) -> Done {
         // All checks have passed, and the state changes from here on.
-        self.changing = true;
+        self.checks_passed = true;
         let deadline_ms = self.now_ms.saturating_add(u64::from(ttl_ms));
         let (hold, buyer) = (cmd.hold, cmd.buyer);
         let (partner, channel) = (request.partner, request.channel);

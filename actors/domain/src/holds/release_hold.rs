@@ -23,7 +23,7 @@ impl Sale {
     #[inline]
     pub(crate) fn release_held(&mut self, held: CheckedHold, changes: &mut Vec<Change>) -> Done {
         let id = held.hold().id;
-        self.changing = true;
+        self.checks_passed = true;
         let hold = self.seating.release(held);
         self.orders.release_hold(&hold, &self.seating);
         let (seats, buyer, partner) = (hold.seats, hold.buyer, hold.partner);

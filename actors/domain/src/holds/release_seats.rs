@@ -37,7 +37,7 @@ impl Sale {
             rest = prices.check_shrink_hold(id, channel, owner, &remaining, &add_ons)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let (freed, left) = self.seating.release_part(held, split);
         if let Some((prices, rest)) = self.orders.prices_mut().zip(rest) {
             prices.shrink_hold(rest, id, owner);

@@ -48,7 +48,7 @@ impl Sale {
         let Some(room) = &mut self.room else {
             return Err(Rejection::NoRoom);
         };
-        self.changing = true;
+        self.checks_passed = true;
         action(room, self.now_ms)?;
         Ok(self.done(0, SeatRuns::default()))
     }

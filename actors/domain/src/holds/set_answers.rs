@@ -5,7 +5,7 @@ use std::sync::Arc;
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Envelope};
 use crate::sale::Sale;
 
@@ -15,7 +15,7 @@ impl Sale {
         partner: PartnerId,
         order: OrderId,
         answers: &[(u16, Arc<Envelope>)],
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_len(answers.len(), ENVELOPES_PER_COMMAND_MAX)?;
         self.vault.check_all(answers.iter().map(|(_, it)| it))?;
         self.orders.check_paid(order, partner)?;
@@ -28,11 +28,11 @@ impl Sale {
             }
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         for (position, envelope) in answers {
             self.store_answers(order, *position, envelope);
         }
         self.mark_order_changed(order);
-        no_seats()
+        success()
     }
 }

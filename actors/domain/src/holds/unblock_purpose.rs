@@ -10,7 +10,7 @@ use crate::sale::Sale;
 impl Sale {
     pub(crate) fn unblock_purpose(&mut self, purpose: &str, changes: &mut Vec<Change>) -> Result<Done, Rejection> {
         let found = self.seating.blocked_for(purpose);
-        self.changing = true;
+        self.checks_passed = true;
         let runs = self.seating.unblock(found);
         self.emit_seats(&runs, SeatState::Blocked, SeatState::Free, changes);
         Ok(self.done(0, response_runs(&runs)))

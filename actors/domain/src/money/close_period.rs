@@ -5,7 +5,7 @@ use std::sync::Arc;
 use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 
 const PERIODS_MAX: usize = 10_000;
@@ -20,11 +20,11 @@ impl Sale {
     }
 
     /// An `until_ms` of 0 means now.
-    pub(crate) fn close_period(&mut self, until_ms: u64) -> SeatsResult {
+    pub(crate) fn close_period(&mut self, until_ms: u64) -> CommandResult {
         let until_ms = if until_ms == 0 { self.now_ms } else { until_ms };
         let closed = &self.after_sale_header().closed_ms;
         if closed.contains(&until_ms) {
-            return no_seats();
+            return success();
         }
         let closed_until_ms = closed.last().copied().unwrap_or(0);
         if !(closed_until_ms..=self.now_ms).contains(&until_ms) {
@@ -32,12 +32,12 @@ impl Sale {
         }
         check_len(closed.len(), PERIODS_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         if self.has(Feature::OrganiserTax) && self.extensions.holders.untaxed_until_ms.is_none() {
             Arc::make_mut(&mut self.extensions.holders).untaxed_until_ms = Some(closed_until_ms);
         }
         self.after_sale.header.closed_ms.push(until_ms);
-        no_seats()
+        success()
     }
 
     /// Returns whether the payouts of a period leave the tax with the organiser, which is the seller on the invoices.

@@ -237,7 +237,7 @@ impl Sale {
     }
 
     fn gift_cards_mut(&mut self) -> &mut GiftCards {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(self.extensions.gift_cards.get_or_insert_default())
     }
 

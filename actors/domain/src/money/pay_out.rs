@@ -5,13 +5,13 @@
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::Creditor;
 use crate::orders::till::{Purpose, Tender};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> SeatsResult {
+    pub(crate) fn pay_out(&mut self, order: OrderId, amount: i64, tender: &Tender) -> CommandResult {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         // Pay nothing out while an exchange from another event may still be refused.
         self.check_credited(order)?;
@@ -20,13 +20,13 @@ impl Sale {
             return Err(Rejection::AmountNotAllowed { most: owed.unsigned_abs() });
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         // Any till may take a refund over from its partner, whose feed must then say so.
         if self.payable_at_till(order, tender.seller) == 0 {
             self.orders.note_change(order);
         }
         self.set_unpaid(order, 0);
         self.add_till_entry(tender, Purpose::Payout, order, amount.saturating_neg());
-        no_seats()
+        success()
     }
 }

@@ -225,7 +225,7 @@ impl Sale {
 
     /// Changes a charge without affecting any ticket, and posts the difference to the ledger.
     pub(crate) fn change_charge(&mut self, order: OrderId, index: usize, change: impl FnOnce(&mut Charge)) {
-        self.changing = true;
+        self.checks_passed = true;
         self.update_payment_and_draft(order, |orders| {
             if let Ok(payments) = orders.payments_mut() {
                 payments.update_charge(order, index, change);

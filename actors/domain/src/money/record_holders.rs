@@ -6,7 +6,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::Payments;
 use onsale_core::price::ShortString;
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::money::ledger::holders::Holding;
 use crate::money::ledger::{Cause, Custodian};
 use crate::sale::Sale;
@@ -15,7 +15,7 @@ const RECORDS_MAX: usize = 1_000;
 
 impl Sale {
     /// A `from_ms` of 0 means after the last payment that has started, whose fee its provider may already have.
-    pub(crate) fn record_holders(&mut self, holdings: &[Holding]) -> SeatsResult {
+    pub(crate) fn record_holders(&mut self, holdings: &[Holding]) -> CommandResult {
         let mut holders = self.extensions.holders.as_ref().clone();
         check_len(holders.records.len().saturating_add(holdings.len()), RECORDS_MAX)?;
         for new in holdings {
@@ -35,14 +35,14 @@ impl Sale {
             }
         }
         if holders != *self.extensions.holders {
-            self.changing = true;
+            self.checks_passed = true;
             if self.extensions.holders.records.is_empty() {
                 holders.closed_ms = self.after_sale_header().closed_ms.last().copied().unwrap_or(0);
             }
             self.extensions.holders = Arc::new(holders);
             self.reconcile_holders();
         }
-        no_seats()
+        success()
     }
 
     /// Returns the ledger's providers whose holder and fee are not recorded. Releases before 0.4 recorded none.

@@ -5,11 +5,11 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::ChargeName;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn record_platform_fee(&mut self, order: OrderId, name: &ChargeName, amount: i64) -> SeatsResult {
+    pub(crate) fn record_platform_fee(&mut self, order: OrderId, name: &ChargeName, amount: i64) -> CommandResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         if !(0..=charge.money.amount).contains(&amount) {
             return Err(Rejection::AmountNotAllowed { most: charge.money.amount.unsigned_abs() });
@@ -19,6 +19,6 @@ impl Sale {
                 charge.history.get_or_insert_default().platform_fee = Some(amount);
             });
         }
-        no_seats()
+        success()
     }
 }

@@ -108,7 +108,7 @@ impl Sale {
         {
             return Err(Rejection::TooMuchToKeep { max: CODES_MAX as u32 });
         }
-        self.changing = true;
+        self.checks_passed = true;
         let referrals = Arc::make_mut(self.extensions.referrals.get_or_insert_default());
         referrals.sweep(self.now_ms, |hold| self.seating.hold(hold).is_some());
         referrals.set(hold, code, self.now_ms);

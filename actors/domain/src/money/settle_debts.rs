@@ -10,7 +10,7 @@ use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::money::debts::DEBTS_MAX;
 use crate::money::ledger::{Account, Cause};
 use crate::money::{Creditor, Debt};
@@ -105,7 +105,7 @@ impl Sale {
         self.is_event_cancelled() && self.after_sale.vouchers.iter().any(|left| *left > 0)
     }
 
-    pub(crate) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> SeatsResult {
+    pub(crate) fn settle_debts(&mut self, debts: &[(Creditor, i64)]) -> CommandResult {
         check_len(debts.len(), DEBTS_MAX)?;
         // Validate all payments first, and compute what each creditor is still owed afterwards.
         let mut left = BTreeMap::new();
@@ -119,7 +119,7 @@ impl Sale {
             *owed = owed.saturating_sub(amount);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let mut unassigned = None;
         for (creditor, unpaid) in left {
             match creditor {
@@ -159,6 +159,6 @@ impl Sale {
                 }
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -69,7 +69,7 @@ impl Sale {
         let Some(partner) = self.orders.get(order).map(|record| record.partner) else {
             return;
         };
-        self.changing = true;
+        self.checks_passed = true;
         let entry = TillEntry { at_ms: self.now_ms, order, purpose, amount, tender: tender.clone() };
         self.change_after_sale_record(order, |after_sale| {
             after_sale.till.reserve_exact(1);

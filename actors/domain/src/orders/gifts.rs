@@ -24,7 +24,7 @@ impl Sale {
     /// Deletes the contact of an invitation that is about to end. It may be a stranger's, and must own no later data.
     pub(crate) fn remove_invitee(&mut self, ticket: TicketNumber) {
         if let Some(gift) = self.gift(ticket).filter(|gift| gift.is_pending) {
-            self.changing = true;
+            self.checks_passed = true;
             self.vault.remove(gift.id.saturating_sub(1));
         }
     }

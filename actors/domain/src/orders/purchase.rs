@@ -247,7 +247,7 @@ impl Sale {
     }
 
     pub(crate) fn purchases_mut(&mut self) -> &mut Purchases {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.purchases)
     }
 

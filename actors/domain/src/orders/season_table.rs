@@ -98,7 +98,7 @@ impl Sale {
 
     /// Adds or replaces the record of a season ticket.
     pub(crate) fn put_season(&mut self, order: OrderId, season: Season) {
-        self.changing = true;
+        self.checks_passed = true;
         self.seasons_or_new().put(order, season);
     }
 

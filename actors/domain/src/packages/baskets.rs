@@ -82,7 +82,7 @@ impl Sale {
     }
 
     fn baskets_mut(&mut self) -> &mut Baskets {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.baskets)
     }
 

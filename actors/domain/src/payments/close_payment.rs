@@ -17,7 +17,7 @@ impl Sale {
         provider: ShortString,
         changes: &mut Vec<Change>,
     ) -> Result<Done, Rejection> {
-        self.changing = true;
+        self.checks_passed = true;
         // A slow payment (a bank transfer or debit) also ends its wait. Contact details that are no longer needed are
         // dropped.
         let was_processing = self.payment(order).is_some_and(Payment::is_processing);

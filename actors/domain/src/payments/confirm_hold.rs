@@ -59,7 +59,7 @@ impl Sale {
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
     ) -> SeatRuns {
-        self.changing = true;
+        self.checks_passed = true;
         let (sold, hold) = self.seating.sell(held);
         let id = hold.id;
         let record = OrderRecord {

@@ -9,7 +9,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::Cause;
 use crate::orders::outbox::OutboxTopic;
 use crate::orders::vault::{Envelope, Origin, Tags, VaultEntry};
@@ -22,7 +22,7 @@ impl Sale {
         order: OrderId,
         contact: Option<&Arc<Envelope>>,
         referral: &String,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         contact.map_or(Ok(()), |contact| self.vault.check_new(contact))?;
         let number = self.orders.check_paid(order, partner)?.index();
         contact.map_or(Ok(()), |contact| self.check_invoice_address(order, contact))?;
@@ -36,7 +36,7 @@ impl Sale {
             return Err(Rejection::UnknownReferral);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         // A referral earns commission, which changes how the order's price is divided among the ledger's accounts. Post
         // the difference: from the recorded division if the order has a money history, and otherwise from its price.
         if has_new_referral && self.has(Feature::Reversals) && self.has_money_history(order) {
@@ -72,7 +72,7 @@ impl Sale {
                 });
             }
         }
-        no_seats()
+        success()
     }
 
     /// Makes a vault entry the order's contact, and queues a notification to it.

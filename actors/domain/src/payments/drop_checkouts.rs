@@ -6,7 +6,7 @@
 use onsale_core::ids::OrderId;
 use onsale_core::orders::Payment;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::ENVELOPES_PER_COMMAND_MAX;
 use crate::sale::Sale;
 
@@ -14,14 +14,14 @@ use crate::sale::Sale;
 pub(crate) const LAST_MESSAGE_MS: u64 = 3 * 86_400_000;
 
 impl Sale {
-    pub(crate) fn drop_checkouts(&mut self, orders: &[OrderId]) -> SeatsResult {
+    pub(crate) fn drop_checkouts(&mut self, orders: &[OrderId]) -> CommandResult {
         check_len(orders.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         for order in orders {
             self.drop_if_abandoned(*order);
         }
-        no_seats()
+        success()
     }
 
     pub(crate) fn drop_if_abandoned(&mut self, order: OrderId) {

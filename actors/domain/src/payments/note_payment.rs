@@ -8,7 +8,7 @@ use onsale_core::orders::{Payment, Stage};
 use onsale_core::price::ShortString;
 use onsale_core::stored;
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::sale::Sale;
 use crate::sale::after_sale::TEXT_MAX;
 
@@ -43,25 +43,25 @@ impl Sale {
         provider: ShortString,
         note: &PaymentNote,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         if let PaymentNote::Refused { reason } = note {
             check_texts([reason])?;
         }
         if *note == PaymentNote::Abandoned && self.payment(order).is_some_and(|it| it.is_transfer_at(provider)) {
             self.abandon_transfer(order, changes);
-            return no_seats();
+            return success();
         }
         // Only the provider of an open, unpaid payment can update it. A bank transfer has no such provider.
         let applies =
             |it: &&Payment| it.is_open && it.provider == provider && it.stage != Stage::Paid && it.transfer().is_none();
         let Some(payment) = self.payment(order).filter(applies).cloned() else {
-            return no_seats();
+            return success();
         };
         if let (PaymentNote::Pending, Some(lapsed)) = (note, &payment.lapsed) {
             self.await_shared(payment.hold, &lapsed.price)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         match note {
             PaymentNote::Refused { reason } => {
                 self.change_payment(order, |it| it.details.get_or_insert_default().refusal.clone_from(reason))
@@ -73,7 +73,7 @@ impl Sale {
             }
             PaymentNote::Pending | PaymentNote::Abandoned => {}
         }
-        no_seats()
+        success()
     }
 
     fn note_pending(&mut self, payment: &Payment, changes: &mut Vec<Change>) {

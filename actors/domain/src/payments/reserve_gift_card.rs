@@ -5,7 +5,7 @@
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::gift_cards::{CardKey, NO_ORDER};
 use crate::sale::Sale;
 
@@ -18,18 +18,18 @@ impl Sale {
         order: OrderId,
         card: CardKey,
         amount_max: i64,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let can_pay = self.check_counter_hold(hold, partner).is_ok()
             && self.check_unpinned_checkout(hold, order, partner).is_ok()
             && self.orders.check_no_open_payment(hold).is_ok()
             && self.orders.check_new(order).is_ok();
         if !can_pay {
-            return no_seats();
+            return success();
         }
         // The event's own voucher with this code comes first.
         if self.spendable(card) > 0 {
             self.release_gift_card(hold, None);
-            return no_seats();
+            return success();
         }
         self.check_not_gift_cards()?;
         self.check_gift_organiser(organiser)?;
@@ -40,7 +40,7 @@ impl Sale {
 
         self.join_gift_cards(organiser, None);
         self.request_gift_reservation((order, card), Some(hold), amount)?;
-        no_seats()
+        success()
     }
 
     /// Works like `gift_card_credit` for a hold that the partner can check out.

@@ -46,7 +46,7 @@ impl Sale {
         self.orders.check_payment_capacity()?;
         let slow = self.check_slow_payment(order, held.hold(), provider, None)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.release_gift_card(id, None);
         let hold = held.hold();
         let (deadline_ms, seats) = (hold.deadline_ms, hold.seats.clone());

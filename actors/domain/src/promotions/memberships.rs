@@ -158,7 +158,7 @@ impl Sale {
     }
 
     pub(crate) fn memberships_mut(&mut self) -> &mut Memberships {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(self.extensions.memberships.get_or_insert_default())
     }
 

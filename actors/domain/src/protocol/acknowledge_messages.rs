@@ -4,7 +4,7 @@ use onsale_core::bugs::{Bug, planted};
 use onsale_core::change::Change;
 use onsale_core::ids::SaleId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::Serial;
 use crate::sale::Sale;
 
@@ -15,7 +15,7 @@ impl Sale {
         up_to: Serial,
         is_gone: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let outgoing = &mut self.protocol_mut().outgoing;
         // A repeated acknowledgement does not find its packet.
         if let Some(queue) = outgoing.get_mut(&peer)
@@ -29,6 +29,6 @@ impl Sale {
                 self.forget_peer(peer, changes);
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -3,7 +3,7 @@
 use onsale_core::change::Change;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::Status;
 use crate::sale::Sale;
 
@@ -11,13 +11,13 @@ use crate::sale::Sale;
 const EXPIRE_MAX: usize = 256;
 
 impl Sale {
-    pub(crate) fn expire_transactions(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn expire_transactions(&mut self, changes: &mut Vec<Change>) -> CommandResult {
         let overdue = self.protocol().overdue(self.now_ms).take(EXPIRE_MAX);
         for (id, record) in Vec::from_iter(overdue.map(|(id, it)| (*id, it.clone()))) {
             let silent = record.waiting.first().copied().unwrap_or(record.actor);
             let status = Status::aborted(silent, Rejection::SeasonTimedOut);
             self.raise_status(id, record, status, changes);
         }
-        no_seats()
+        success()
     }
 }

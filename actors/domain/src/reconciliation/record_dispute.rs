@@ -14,7 +14,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::{Charge, ChargeDisposition, ChargeName, Dispute, DisputeStage};
 use onsale_core::price::sum;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::Cause;
 use crate::orders::purchase::SourceStatus;
 use crate::sale::Sale;
@@ -27,7 +27,7 @@ impl Sale {
         name: &ChargeName,
         dispute: Dispute,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         // An existing dispute changes only when it is decided, or when a lost one is won after all.
         let is_decided = charge.is_disputed() && dispute.stage != DisputeStage::Open;
@@ -38,7 +38,7 @@ impl Sale {
                 // The seats may have been sold again, so only the money comes back.
                 self.change_charge(order, index, |charge| charge.outside_refunds_mut().reinstated = dispute.amount);
             }
-            return no_seats();
+            return success();
         }
         // A charge may also pay for nothing, for example if it is unmatched or owed back.
         let pays = charge.disposition == ChargeDisposition::Pays;
@@ -54,7 +54,7 @@ impl Sale {
         let related = self.orders_funded_by(order);
         let funded = if pays { self.amounts_paid_by(order, &related) } else { Vec::new() };
 
-        self.changing = true;
+        self.checks_passed = true;
         if dispute.stage == DisputeStage::Open && self.has(Feature::DisputeSequence) {
             self.change_charge(order, index, Charge::separate_earlier_refunds);
         }

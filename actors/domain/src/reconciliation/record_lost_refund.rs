@@ -11,7 +11,7 @@ use onsale_core::orders::{ChargeDisposition, ChargeName, LostRefund, Payment, Ti
 use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::season_part::Season;
 use crate::returns::record_outside_refund::ENTRIES_MAX;
 use crate::sale::Sale;
@@ -24,7 +24,7 @@ impl Sale {
         number: u16,
         amount: i64,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         if !(1..=charge.money.amount).contains(&amount) {
             return Err(Rejection::AmountNotAllowed { most: charge.money.amount.unsigned_abs() });
@@ -33,7 +33,7 @@ impl Sale {
             return self.record_refund(order, name, number, true, changes).map(|done| done.seats);
         }
         if !charge.can_adopt_refund(number, amount) {
-            return no_seats();
+            return success();
         }
         check_len(charge.outside_refunds().withdrawn.len().saturating_add(1), ENTRIES_MAX)?;
 

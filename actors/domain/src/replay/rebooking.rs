@@ -10,7 +10,7 @@ use onsale_core::orders::Money;
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::exchanges::between_events::Exchange;
 use crate::exchanges::{Rebooking, TradeIn};
 use crate::money::ledger::{Account, Cause};
@@ -43,7 +43,7 @@ impl Sale {
         payment: &PaymentReference,
         rebooking: &Rebooking,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let is_same = |other: &Rebooking| {
             let (a, b) = (&other.trade_in, &rebooking.trade_in);
             other.old_event == rebooking.old_event
@@ -52,7 +52,7 @@ impl Sale {
         };
         let pending = &self.after_sale_header().rebookings;
         if pending.iter().any(is_same) {
-            return no_seats();
+            return success();
         }
         if pending.len() >= PENDING_MAX as usize {
             return Err(Rejection::TooMuchToKeep { max: PENDING_MAX });
@@ -78,7 +78,7 @@ impl Sale {
         Ok(seats)
     }
 
-    pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn decide_rebooking(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> CommandResult {
         // Decide only once. A repeated command returns the stored decision.
         if self.rebooked(cmd.order, cmd.new_order).is_none()
             && self.trade_in(cmd, cmd.note.as_ref(), |sale| sale.credit_counter(cmd, changes)).is_err()
@@ -91,7 +91,7 @@ impl Sale {
         Ok(self.seating.runs_of(seats))
     }
 
-    fn credit_counter(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> SeatsResult {
+    fn credit_counter(&mut self, cmd: &TradeIn, changes: &mut Vec<Change>) -> CommandResult {
         let (order, amount, now_ms) = (cmd.order, cmd.credit.saturating_neg(), self.now_ms);
         let old = self.check_quoted_trade_in(cmd, now_ms)?;
         // These steps cannot pass a share on, and only a repeat from before the upgrade still uses them.
@@ -118,20 +118,20 @@ impl Sale {
         order: OrderId,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let pending = &self.after_sale_header().rebookings;
         let Some(at) = pending.iter().position(|it| it.trade_in.new_order == order) else {
-            return no_seats();
+            return success();
         };
-        self.changing = true;
+        self.checks_passed = true;
         let rebooking = self.after_sale.header.rebookings.remove(at);
         // A test sale may have been reset.
         let Some(partner) = self.orders.get(order).map(|it| it.partner) else {
-            return no_seats();
+            return success();
         };
         if is_agreed {
             self.copy_personal_data(partner, order, &rebooking.holders, rebooking.contact.as_ref());
-            return no_seats();
+            return success();
         }
         // The old event has refused, so cancel the new order and reverse its till entries.
         let plan = self.check_take_back(order, &[]).ok();

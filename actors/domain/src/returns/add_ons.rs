@@ -42,7 +42,7 @@ impl Sale {
     /// Updates the parties from the changes since `first_change`, and ends the add-ons that have lost their tickets.
     #[cold]
     pub(crate) fn settle_add_ons(&mut self, first_change: usize, changes: &mut Vec<Change>) {
-        self.changing = true;
+        self.checks_passed = true;
         for change in changes.iter().skip(first_change) {
             self.update_parties(change.fact);
         }

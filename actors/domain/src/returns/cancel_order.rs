@@ -38,7 +38,7 @@ impl Sale {
 
     /// Marks an order as cancelled and releases its seats. The caller handles the refund.
     pub(crate) fn end_order(&mut self, id: OrderId, order: CancellableOrder, changes: &mut Vec<Change>) -> SeatRuns {
-        self.changing = true;
+        self.checks_passed = true;
         let sold = self.orders.cancel(order, &self.seating);
         self.mark_order_changed(id);
         let seats = self.seating.release_sold(sold);

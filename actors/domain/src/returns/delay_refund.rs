@@ -4,7 +4,7 @@
 use onsale_core::ids::OrderId;
 use onsale_core::orders::ChargeName;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::sale::Sale;
 
 impl Sale {
@@ -15,7 +15,7 @@ impl Sale {
         number: u16,
         reason: &String,
         request_id: &String,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.stop_refund(order, name, number, reason, request_id, true)
     }
 }

@@ -10,7 +10,7 @@ use std::sync::Arc;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 
@@ -22,7 +22,7 @@ impl Sale {
         order: OrderId,
         index: Option<u32>,
         note: Option<&Arc<Envelope>>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.orders.get(order).ok_or(Rejection::UnknownOrder)?;
         let reversals = self.reversals(order);
         let at = index.map_or(reversals.len().saturating_sub(1), |index| index as usize);
@@ -31,7 +31,7 @@ impl Sale {
         self.vault.check_all(note.into_iter())?;
 
         self.put_reversal_note(order, at, note);
-        no_seats()
+        success()
     }
 
     /// Runs `work`, and puts a note on the first reversal that it adds to an order.
@@ -39,8 +39,8 @@ impl Sale {
         &mut self,
         order: OrderId,
         note: Option<&Arc<Envelope>>,
-        work: impl FnOnce(&mut Sale) -> SeatsResult,
-    ) -> SeatsResult {
+        work: impl FnOnce(&mut Sale) -> CommandResult,
+    ) -> CommandResult {
         self.vault.check_all(note.into_iter())?;
         let index = self.reversals(order).len();
         let seats = work(self)?;
@@ -53,7 +53,7 @@ impl Sale {
         let Some((partner, old)) = partner.zip(self.reversals(order).get(index).map(|it| it.note)) else {
             return;
         };
-        self.changing = true;
+        self.checks_passed = true;
         if let Some(old) = old {
             self.vault.remove(old);
         }

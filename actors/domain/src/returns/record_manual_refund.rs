@@ -9,7 +9,7 @@ use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 
 use super::record_outside_refund::ENTRIES_MAX;
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::sale::Sale;
 
 pub(crate) struct ManualRefund<'a> {
@@ -29,7 +29,7 @@ impl Sale {
         name: &ChargeName,
         ManualRefund { amount, reference, at_provider, force }: ManualRefund<'_>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_texts([reference])?;
         let needs_refusal = self.has(Feature::UnconfirmedRefunds);
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
@@ -44,7 +44,7 @@ impl Sale {
         if let Some((_, earlier)) = same.filter(|_| !reference.is_empty()) {
             let is_repeat = [0, earlier.amount].contains(&amount) && !earlier.has_failed;
             let is_harmless = at_provider || !needs_refusal;
-            return if is_repeat && is_harmless { no_seats() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
+            return if is_repeat && is_harmless { success() } else { Err(Rejection::AmountNotAllowed { most: 0 }) };
         }
         check_len(recorded.len().saturating_add(1), ENTRIES_MAX)?;
         if charge.is_disputed() && !force {
@@ -81,6 +81,6 @@ impl Sale {
         self.change_charge(order, index, |charge| charge.pay_manually(refund, needs_refusal, now_ms));
         self.announce_payment_change(order);
         self.review_open_debits(order);
-        no_seats()
+        success()
     }
 }

@@ -13,7 +13,7 @@ use onsale_core::orders::{Charge, ChargeDisposition, ChargeName, DisputeStage, O
 use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::money::ledger::Cause;
 use crate::orders::purchase::SourceStatus;
 use crate::orders::season_part::{Season, SeasonStatus};
@@ -30,7 +30,7 @@ impl Sale {
         name: &ChargeName,
         refund: &OutsideRefund,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_texts([&refund.reference])?;
         let (index, charge) = self.orders.payments_mut()?.charge(order, name)?;
         // A repeated webhook has the same reference, and does not count towards the limit again.
@@ -49,7 +49,7 @@ impl Sale {
         let (now_ms, mut is_new) = (self.now_ms, false);
         self.change_charge(order, index, |charge| is_new = charge.record_outside(refund, now_ms));
         if !is_new {
-            return no_seats();
+            return success();
         }
         self.announce_payment_change(order);
         self.assign_advance(order, index, changes)
@@ -65,10 +65,10 @@ impl Sale {
     }
 
     /// Assigns a charge's advance to owed refunds, cancellations or goodwill.
-    pub(crate) fn assign_advance(&mut self, order: OrderId, index: usize, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn assign_advance(&mut self, order: OrderId, index: usize, changes: &mut Vec<Change>) -> CommandResult {
         let advance = |sale: &Sale| sale.charge_at(order, index).map_or(0, Charge::advance);
         if advance(self) == 0 {
-            return no_seats();
+            return success();
         }
         let now_ms = self.now_ms;
         // First offset the owed refunds that the advance clearly replaces.
@@ -84,11 +84,11 @@ impl Sale {
             if let Some(season) = self.season(order).filter(|it| !it.kept.is_empty()).cloned() {
                 if amount < refundable {
                     self.refund_first_share(order, &season, amount);
-                    return no_seats();
+                    return success();
                 }
                 seats = self.on_season_refunded_outside(order, season, changes)?;
             } else if self.parked(order).is_some() {
-                return no_seats();
+                return success();
             } else {
                 let source = FundSource::Payment { order };
                 if amount >= refundable && !self.is_waived_surcharge(order, index) {

@@ -27,7 +27,7 @@ impl Sale {
         let is_failure = !is_done && charge.refunds().any(|it| it.number == number);
         let is_lost_refund = charge.lost_refund(number).is_some();
 
-        self.changing = true;
+        self.checks_passed = true;
         let now_ms = self.now_ms;
         let is_new = self.update_payment_and_draft(order, |orders| {
             orders.payments_mut()?.record_refund(order, name, number, is_done, now_ms)

@@ -10,7 +10,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::money::ledger::Cause;
 use crate::sale::Sale;
 use crate::sale::after_sale::{Fund, Reversal, ReversalReason};
@@ -38,7 +38,7 @@ impl Sale {
         Ok(Fund::total(&funds))
     }
 
-    pub(crate) fn refund_amount(&mut self, order: OrderId, amount: i64, refuses_repeat: bool) -> SeatsResult {
+    pub(crate) fn refund_amount(&mut self, order: OrderId, amount: i64, refuses_repeat: bool) -> CommandResult {
         let max = self.refundable(order)?;
         let is_same = |it: &Reversal| {
             it.reason == ReversalReason::Goodwill
@@ -63,6 +63,6 @@ impl Sale {
         reversal.repay_premium(left);
         self.reverse(reversal);
         self.post(Cause::Return, order);
-        no_seats()
+        success()
     }
 }

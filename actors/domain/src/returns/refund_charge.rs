@@ -12,7 +12,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn refund_charge(&mut self, order: OrderId, reference: &PaymentReference) -> Result<Done, Rejection> {
-        self.changing = true;
+        self.checks_passed = true;
         let now_ms = self.now_ms;
         let refunded =
             self.update_payment_and_draft(order, |orders| orders.payments_mut()?.refund(order, reference, now_ms));

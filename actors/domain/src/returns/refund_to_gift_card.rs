@@ -5,7 +5,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::money::postings::withdraw_funds;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
@@ -17,7 +17,7 @@ impl Sale {
         order: OrderId,
         places: &[u16],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.check_not_gift_cards()?;
         let code = self.gift_code(order, None).ok_or(Rejection::NotForGiftCards)?;
         let plan = self.check_staff_refund(order, places)?;

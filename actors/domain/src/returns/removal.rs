@@ -217,7 +217,7 @@ impl Sale {
         credit: i64,
         changes: &mut Vec<Change>,
     ) -> (SeatRuns, Vec<Fund>) {
-        self.changing = true;
+        self.checks_passed = true;
         let (id, partner) = (removal.order.id, removal.order.partner);
         let result = if self.has(Feature::Reversals) {
             self.reverse_tickets(removal, credit, changes)

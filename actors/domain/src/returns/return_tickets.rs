@@ -6,7 +6,7 @@ use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::outcome::SeatRuns;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::money::ledger::Cause;
 use crate::returns::removal::Removal;
 use crate::sale::Sale;
@@ -20,7 +20,7 @@ impl Sale {
         places: &[u16],
         refund_min: i64,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let plan = self.check_return(order, places, partner, self.now_ms)?;
         if plan.refund() < refund_min {
             return Err(Rejection::RefundTooSmall { refund: plan.refund().unsigned_abs() });

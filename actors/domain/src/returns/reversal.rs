@@ -112,7 +112,7 @@ impl Sale {
             }
             self.mark_order_changed(order);
         }
-        self.changing = true;
+        self.checks_passed = true;
         self.change_after_sale_record(order, |after_sale| after_sale.funds = funds);
         money.posted = self.earned_shares(order);
         // If 100 were posted, the remaining tickets earn 50 and a fee of 5 is retained, 45 are debited. The debits are

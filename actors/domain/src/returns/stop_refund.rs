@@ -3,7 +3,7 @@
 use onsale_core::ids::OrderId;
 use onsale_core::orders::{ChargeName, RefundStop};
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::sale::Sale;
 
 impl Sale {
@@ -15,7 +15,7 @@ impl Sale {
         reason: &String,
         request_id: &String,
         is_temporary: bool,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_texts([reason, request_id])?;
         let (index, _) = self.orders.payments_mut()?.charge(order, name)?;
 
@@ -28,6 +28,6 @@ impl Sale {
             has_timed_out: false,
         };
         self.change_charge(order, index, |charge| charge.stop(stop));
-        no_seats()
+        success()
     }
 }

@@ -7,7 +7,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::returns::ReturnQuote;
 use crate::returns::removal::{Removal, Repricing};
 use crate::sale::Sale;
@@ -41,7 +41,7 @@ impl Sale {
         order: OrderId,
         places: &[u16],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let plan = self.check_staff_refund(order, places)?;
         self.reserve_refunded_cards(&plan)?;
         Ok(self.refund(plan, changes))

@@ -3,12 +3,12 @@
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::sale::Sale;
 use crate::sale::after_sale::ReversalReason;
 
 impl Sale {
-    pub(crate) fn void_tickets(&mut self, order: OrderId, places: &[u16], changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn void_tickets(&mut self, order: OrderId, places: &[u16], changes: &mut Vec<Change>) -> CommandResult {
         self.check_credited(order)?;
         let mut plan = self.check_take_back(order, places)?;
         // A used gift card must stay, to receive the refunds of its tickets.

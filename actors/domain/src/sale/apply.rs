@@ -72,13 +72,13 @@ impl Sale {
         }
         self.update_digest(request, &outcome);
         self.due_ms = self.next_due_ms();
-        self.changing = false;
+        self.checks_passed = false;
         outcome
     }
 
     /// Performs the work that is due by log time, whatever the command is.
     fn run_timers(&mut self, request: &Request<'_>, changes: &mut Vec<Change>) {
-        self.changing = true;
+        self.checks_passed = true;
         let first_change = changes.len();
         if !planted(Bug::OnlySweepsExpire) || request.command == Command::ExpireHolds {
             self.expire_due(changes);
@@ -102,7 +102,7 @@ impl Sale {
         if self.extensions.gift_cards.is_some() {
             self.release_gift_cards(first_change, changes);
         }
-        self.changing = false;
+        self.checks_passed = false;
     }
 
     /// Returns the next log time at which `run_timers` has work. Every timer must be included here.
@@ -124,7 +124,7 @@ impl Sale {
     /// Returns whether the last command panicked while it was changing the sale. If so, the sale must be frozen.
     /// Otherwise only time has advanced and timers have run, so the command can be rejected as `Bug`.
     pub fn is_changing(&self) -> bool {
-        self.changing || self.seating.is_picking()
+        self.checks_passed || self.seating.is_picking()
     }
 
     /// Returns a rolling digest of all commands, their outcomes and the totals of holds. From log level 4 on, each command
@@ -164,7 +164,7 @@ impl Sale {
             }
             Err(rejection) => Outcome::Rejected(rejection),
         };
-        self.changing = true;
+        self.checks_passed = true;
         self.idempotency.remember(request.partner, request.key, request.hash, self.now_ms, &outcome);
         outcome
     }

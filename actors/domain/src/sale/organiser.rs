@@ -200,7 +200,7 @@ impl Sale {
     pub(crate) fn organiser_mut(&mut self) -> Result<&mut Organiser, Rejection> {
         let refusal = Rejection::PhaseForbids { phase: self.phase };
         let organiser = self.extensions.organiser.as_mut().ok_or(refusal)?;
-        self.changing = true;
+        self.checks_passed = true;
         Ok(Arc::make_mut(organiser))
     }
 }

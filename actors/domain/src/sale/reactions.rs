@@ -6,7 +6,7 @@ mod charge;
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::money::gift_cards::EntryId;
 use crate::orders::season_part::Season;
 use crate::orders::vault::Origin;
@@ -69,7 +69,7 @@ impl Sale {
         order: OrderId,
         season: Season,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.end_refunded_season(order, season, changes)
     }
 

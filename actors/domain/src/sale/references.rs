@@ -103,7 +103,7 @@ impl Sale {
             })
         });
         if is_new && let Outcome::Done(done) = &outcome {
-            self.changing = true;
+            self.checks_passed = true;
             let has_key = request.command.kind().about().retry != Retry::Repeated;
             let call = has_key.then(|| Call::new(request, done));
             let mut shared = self.extensions.references.take().unwrap_or_default();
@@ -112,7 +112,7 @@ impl Sale {
             table.sweep(|subject| self.has_subject(subject));
             self.extensions.references = Some(shared);
             self.digest = mix(self.digest, xxh3_64(reference.as_bytes()));
-            self.changing = false;
+            self.checks_passed = false;
         }
         outcome
     }

@@ -9,7 +9,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::PartnerId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{Envelope, Origin, Vault, VaultEntry};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
@@ -35,7 +35,7 @@ impl Sale {
         Some((first_ms.saturating_sub(NOTICE_MS), opens_ms))
     }
 
-    pub(crate) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> SeatsResult {
+    pub(crate) fn ask_reminder(&mut self, partner: PartnerId, contact: &Arc<Envelope>) -> CommandResult {
         self.vault.check_new(contact)?;
         if self.reminder_times().is_none_or(|(_, opens_ms)| self.now_ms >= opens_ms) {
             return Err(Rejection::NoReminders);
@@ -44,19 +44,19 @@ impl Sale {
         // Update an earlier subscription in place. A new one is keyed by the next envelope number.
         let row = match self.earlier_reminder(partner, contact) {
             Some((_, existing)) if existing.fingerprint == contact.fingerprint => {
-                return no_seats();
+                return success();
             }
             Some((row, _)) => row,
             None => self.vault.total_stored().into(),
         };
 
-        self.changing = true;
+        self.checks_passed = true;
         let origin = Origin::Reminder { row };
         let replaces = self.after_sale.reminders.get(row).copied();
         let number =
             self.vault.store(VaultEntry { replaces, ..VaultEntry::new(partner, origin, contact, self.now_ms) });
         self.after_sale.reminders.update(row, |it| *it = number);
-        no_seats()
+        success()
     }
 
     /// Finds the partner's existing reminder for the same addresses, and returns its row and encrypted contact.

@@ -13,7 +13,7 @@ use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::orders::TicketIndexKey;
 use crate::orders::outbox::OutboxTopic;
 use crate::orders::vault::{Envelope, Origin, Tags, VaultEntry};
@@ -34,7 +34,7 @@ impl Sale {
         order: OrderId,
         place: u16,
         details: TicketDetails<'_>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let number = self.ticket_of(order, place).ok().map(|it| it.number);
         let unnamed = number.filter(|number| self.holder(*number).is_none());
         let done = self.describe_ticket(partner, order, place, details)?;
@@ -55,7 +55,7 @@ impl Sale {
         order: OrderId,
         place: u16,
         TicketDetails { holder, medium, by_staff }: TicketDetails<'_>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_texts(medium)?;
         holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
         self.orders.check_paid(order, partner)?;
@@ -78,7 +78,7 @@ impl Sale {
             return Err(Rejection::MediumInUse);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let origin = Origin::Ticket { order, place };
         let entry = holder.map(|holder| VaultEntry::new(partner, origin, holder, self.now_ms));
         let holder = entry.map(|entry| self.vault.store(VaultEntry { by_staff, replaces: old_id, ..entry }));
@@ -90,7 +90,7 @@ impl Sale {
             self.link_card(&ticket, medium);
         }
         self.mark_order_changed(order);
-        no_seats()
+        success()
     }
 }
 

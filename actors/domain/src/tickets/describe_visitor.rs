@@ -10,7 +10,7 @@ use onsale_core::ids::{PartnerId, VisitorId};
 use onsale_core::rejection::Rejection;
 use onsale_core::waiting_room::QueueState;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 
@@ -20,7 +20,7 @@ impl Sale {
         partner: PartnerId,
         visitor: VisitorId,
         contact: &Arc<Envelope>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.vault.check_new(contact)?;
         let room = self.room.as_ref().ok_or(Rejection::NoRoom)?;
         let status = room.status(visitor, partner).ok_or(Rejection::UnknownVisitor)?;
@@ -33,22 +33,22 @@ impl Sale {
             QueueState::Lobby | QueueState::Admitted { .. } => false,
             QueueState::Waiting { .. } => self.tickets_for_visitors(self.now_ms).0 < u32::from(status.party),
             QueueState::Served | QueueState::Expired | QueueState::Left | QueueState::Removed { .. } => {
-                return no_seats();
+                return success();
             }
         };
         let number = status.number;
         let existing = self.vault.visitor(number);
         if existing.is_some_and(|it| it.envelope.fingerprint == contact.fingerprint) {
-            return no_seats();
+            return success();
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         self.vault.remove_visitor(number);
         let origin = Origin::Visitor { number, is_waitlisted };
         self.store_envelope(partner, origin, contact);
         if let QueueState::Admitted { ends_ms, .. } = status.turn {
             self.notify_visitor(number, ends_ms);
         }
-        no_seats()
+        success()
     }
 }

@@ -59,7 +59,7 @@ impl Sale {
             ..VaultEntry::new(current.partner, current.origin, contact, self.now_ms)
         };
 
-        self.changing = true;
+        self.checks_passed = true;
         if let Given { place, .. } | GiftMoved { place } | GiftCancelled { place } = entry.topic {
             let ticket = TicketNumber { order: entry.subject, place };
             let old = self.ticket_record(ticket).and_then(|record| record.recipient);

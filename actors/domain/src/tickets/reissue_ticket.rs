@@ -24,7 +24,7 @@ impl Sale {
         self.check_unleased(order)?;
         self.check_reissue(&ticket)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.reissue(&ticket, CodeChange::Replaced);
         self.reissue_card(&ticket);
         self.replace_gift_code(&ticket);

@@ -2,16 +2,16 @@
 
 use onsale_core::ids::{OrderId, PartnerId};
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::outbox::OutboxTopic;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn resend_order(&mut self, partner: PartnerId, order: OrderId) -> SeatsResult {
+    pub(crate) fn resend_order(&mut self, partner: PartnerId, order: OrderId) -> CommandResult {
         self.orders.check_paid(order, partner)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.notify(order, OutboxTopic::Addressed { paper: false, invoice: false });
-        no_seats()
+        success()
     }
 }

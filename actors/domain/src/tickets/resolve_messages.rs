@@ -9,7 +9,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::outbox::{RETRYING_MAX, UndeliveredMessage};
 use crate::orders::vault::{Envelope, Origin, VaultEntry};
 use crate::sale::Sale;
@@ -27,7 +27,7 @@ pub struct Resolution {
 stored!(Resolution: destination sequence is_dismissal contact);
 
 impl Sale {
-    pub(crate) fn resolve_messages(&mut self, resolution: &Resolution) -> SeatsResult {
+    pub(crate) fn resolve_messages(&mut self, resolution: &Resolution) -> CommandResult {
         let position = self.position(&resolution.destination).ok_or(Rejection::UnknownDestination)?;
         let messages = match resolution.sequence {
             Some(sequence) => Vec::from_iter(self.undelivered(position, sequence)),
@@ -50,7 +50,7 @@ impl Sale {
         let position = self.position_mut(&resolution.destination)?;
         if resolution.is_dismissal && resolution.sequence.is_none() {
             position.forget_failed();
-            return no_seats();
+            return success();
         }
         for message in messages {
             position.forget(message.sequence);
@@ -58,7 +58,7 @@ impl Sale {
                 position.retry(UndeliveredMessage { attempts: 0, due_ms: 0, ..message });
             }
         }
-        no_seats()
+        success()
     }
 
     /// Replaces an order's contact without adding a message. An erased contact is not brought back.
@@ -72,7 +72,7 @@ impl Sale {
             ..VaultEntry::new(entry.partner, Origin::Order { order }, contact, self.now_ms)
         };
 
-        self.changing = true;
+        self.checks_passed = true;
         let number = self.vault.store(corrected);
         self.change_after_sale_record(order, |record| record.contact = Some(number));
         Ok(())

@@ -8,7 +8,7 @@ use crate::sale::Sale;
 
 impl Sale {
     pub(crate) fn set_ticket_secret(&mut self, secret: [u8; 32]) -> Result<Done, Rejection> {
-        self.changing = true;
+        self.checks_passed = true;
         if self.ticket_codes.secret.is_none() {
             self.ticket_codes.secret = Some(secret);
             if self.has_keyed_numbers() {

@@ -2,13 +2,13 @@
 //! succeeds.
 
 use super::{CHANGED, Hall, Halls, QUOTA_BYTES, QUOTA_EXCEEDED};
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 
 impl Halls {
-    pub(crate) fn put_hall(&mut self, hall: &Hall) -> SeatsResult {
+    pub(crate) fn put_hall(&mut self, hall: &Hall) -> CommandResult {
         let current = self.by_id.get(&hall.id);
         if current.is_some_and(|it| it.is_same_save(hall)) {
-            return no_seats();
+            return success();
         }
         if hall.version.checked_sub(1) != Some(current.map_or(0, |it| it.version)) {
             return Err(CHANGED);
@@ -18,6 +18,6 @@ impl Halls {
             return Err(QUOTA_EXCEEDED);
         }
         self.insert(hall);
-        no_seats()
+        success()
     }
 }

@@ -2,14 +2,14 @@
 
 use onsale_core::change::Change;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn abort_import(&mut self, id: u128, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn abort_import(&mut self, id: u128, changes: &mut Vec<Change>) -> CommandResult {
         if self.is_staging(id) {
             self.settle_import(id, false, changes);
         }
-        no_seats()
+        success()
     }
 }

@@ -5,20 +5,20 @@ use onsale_core::rejection::Rejection;
 
 use crate::administration::import::Manifest;
 use crate::command::Work;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::Plan;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn commit_import(&mut self, manifest: &Manifest, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn commit_import(&mut self, manifest: &Manifest, changes: &mut Vec<Change>) -> CommandResult {
         if self.after_sale_header().imports.decision(manifest.id) == Some(true) {
-            return no_seats();
+            return success();
         }
         let mut events = manifest.parts.iter().map(|part| part.event);
         let coordinator = events.next().ok_or(Rejection::ImportAborted)?;
         manifest.check_staged(self, coordinator)?;
         if !self.is_staging(manifest.id) {
-            return no_seats();
+            return success();
         }
         self.check_protocol_capacity()?;
 
@@ -28,6 +28,6 @@ impl Sale {
             work: Work::Import(Box::new(manifest.clone())),
         };
         self.begin_transaction(plan, changes);
-        no_seats()
+        success()
     }
 }

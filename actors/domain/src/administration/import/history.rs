@@ -75,7 +75,7 @@ impl Sale {
     }
 
     pub(super) fn put_import_record(&mut self, record: Record) {
-        self.changing = true;
+        self.checks_passed = true;
         let history = Arc::make_mut(&mut self.extensions.imports);
         history.retain(|it| it.id != record.id);
         history.insert(history.partition_point(|it| it.at_ms <= record.at_ms), Arc::new(record));

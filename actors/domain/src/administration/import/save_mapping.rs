@@ -3,11 +3,11 @@
 use std::sync::Arc;
 
 use crate::administration::import::mappings::{BYTES_MAX, COUNT_MAX};
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn save_mapping(&mut self, layout: &str, mapping: &str) -> SeatsResult {
+    pub(crate) fn save_mapping(&mut self, layout: &str, mapping: &str) -> CommandResult {
         check_len(layout.len().saturating_add(mapping.len()), BYTES_MAX)?;
         let saved = Arc::make_mut(&mut self.organiser_mut()?.mappings);
         saved.retain(|(other, _)| other != layout);
@@ -15,6 +15,6 @@ impl Sale {
             saved.remove(0);
         }
         saved.push((layout.to_owned(), mapping.to_owned()));
-        no_seats()
+        success()
     }
 }

@@ -9,7 +9,7 @@ use onsale_core::ids::SaleId;
 use onsale_core::rejection::Rejection;
 
 use crate::administration::import::{Import, Item, Step};
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 
 const BATCHES_MAX: usize = 20_000;
@@ -19,7 +19,7 @@ const APPLY_MAX: usize = 4;
 const ENDED_MAX: usize = 1_000;
 
 impl Sale {
-    pub(crate) fn import(&mut self, id: u128, step: &Step, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn import(&mut self, id: u128, step: &Step, changes: &mut Vec<Change>) -> CommandResult {
         let imports = &self.after_sale_header().imports;
         let current = imports.current.as_ref().filter(|import| import.id == id);
         let decision = imports.decision(id);
@@ -44,7 +44,7 @@ impl Sale {
             (_, Some(true), _) | (Step::Apply, ..) => {}
             _ => return Err(Rejection::ImportAborted),
         }
-        no_seats()
+        success()
     }
 
     /// Dry run: stages items in this copy of a sale, and returns the index and rejection of each item that fails.
@@ -57,7 +57,7 @@ impl Sale {
         self.check_no_import()?;
         self.check_not_cancelled()?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.after_sale.header.imports.current =
             Some(Import { id, event, home, heard_at_ms: self.now_ms, is_committed: None, batches: Vec::new() });
         self.guard_import();
@@ -66,7 +66,7 @@ impl Sale {
 
     /// Updates the current import, and restarts its timeout.
     pub(crate) fn change_import(&mut self, change: impl FnOnce(&mut Import)) {
-        self.changing = true;
+        self.checks_passed = true;
         if let Some(import) = &mut self.after_sale.header.imports.current {
             import.heard_at_ms = self.now_ms;
             change(import);
@@ -74,7 +74,7 @@ impl Sale {
     }
 
     fn stage_batch(&mut self, items: &Arc<Vec<Item>>, changes: &mut Vec<Change>) {
-        self.changing = true;
+        self.checks_passed = true;
         let failed_at = items.iter().position(|item| self.stage_item(item, changes).is_err());
         self.change_import(|import| match failed_at {
             None => import.batches.push(Arc::clone(items)),

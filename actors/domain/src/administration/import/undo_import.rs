@@ -6,7 +6,7 @@ use onsale_core::rejection::Rejection;
 
 use crate::administration::import::Undo;
 use crate::command::Work;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::Plan;
 use crate::sale::Sale;
 
@@ -20,10 +20,10 @@ impl Sale {
         event: SaleId,
         deleted: &[SaleId],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let record = self.import_record(id).filter(|it| it.events.contains(&event)).ok_or(Rejection::UnknownOrder)?;
         if self.imports_being_undone().any(|it| it.id == id) {
-            return no_seats();
+            return success();
         }
         self.check_undo_import(id)?;
         self.check_protocol_capacity()?;
@@ -33,6 +33,6 @@ impl Sale {
         participants.retain(|it| *it != event && !deleted.contains(it));
         let plan = Plan { coordinator: event, participants, work: Work::UndoImport(Box::new(Undo { id, orders })) };
         self.begin_transaction(plan, changes);
-        no_seats()
+        success()
     }
 }

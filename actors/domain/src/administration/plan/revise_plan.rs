@@ -14,7 +14,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::administration::plan::reseating::Party;
 use crate::administration::plan::{Conflicts, PlanRevision};
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
 
@@ -36,13 +36,13 @@ impl Sale {
         Ok(conflicts)
     }
 
-    pub(crate) fn revise_plan(&mut self, revision: &PlanRevision, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn revise_plan(&mut self, revision: &PlanRevision, changes: &mut Vec<Change>) -> CommandResult {
         let (seating, parties) = self.prepare_revision(revision)?;
         if !seating.sections.is_empty() {
             return Err(Rejection::InventoryInUse);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         self.install_seating(revision, seating, changes);
         if let Some(new) = &revision.policy {
             let done = self.replace_policy(&new.policy, &new.options);
@@ -56,7 +56,7 @@ impl Sale {
         if let Some(moves) = &revision.moves {
             self.finish_move(parties, moves, changes);
         }
-        no_seats()
+        success()
     }
 
     fn prepare_revision(&self, revision: &PlanRevision) -> Result<(RevisedSeating, Vec<Party>), Rejection> {

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use onsale_core::change::{Change, Fact};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::sections::SectionStatus;
 use crate::sale::Sale;
 
@@ -18,10 +18,10 @@ impl Sale {
         status: SectionStatus,
         keeps_passes: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let changed = self.check_section_status(sections, status, keeps_passes)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let statuses = &mut self.plan_mut().statuses;
         statuses.extend(&changed);
         statuses.retain(|_, it| *it != SectionStatus::Open);
@@ -33,7 +33,7 @@ impl Sale {
             self.queue_cancelled_orders();
             self.notify_pass_holders(&changed);
         }
-        no_seats()
+        success()
     }
 
     /// Returns the sections whose status would change. Cancelled and retired ones keep theirs.

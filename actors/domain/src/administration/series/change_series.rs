@@ -8,7 +8,7 @@ use onsale_core::stored::Stored as _;
 
 use crate::administration::series::inbox::ReceivedEdit;
 use crate::administration::series::{EDITS_MAX, Edit, EditRecord, Sending, Series, SeriesChange, SeriesDetails};
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::protocol::DIRECTORY;
 use crate::sale::Sale;
 
@@ -18,11 +18,11 @@ const EDIT_AGE_MS_MAX: u64 = 86_400_000;
 const SENT_BYTES_MAX: usize = 256 << 20;
 
 impl Sale {
-    pub(crate) fn change_series(&mut self, change: &SeriesChange) -> SeatsResult {
+    pub(crate) fn change_series(&mut self, change: &SeriesChange) -> CommandResult {
         let refusal = Rejection::PhaseForbids { phase: self.phase };
         let table = &self.organiser().ok_or(refusal)?.series;
         if table.edits.iter().any(|it| it.edit.id == change.id) {
-            return no_seats();
+            return success();
         }
         let is_no_event = |date: &SaleId| date.is_organiser() || *date == DIRECTORY;
         if change.dates.is_empty() || change.dates.iter().any(is_no_event) || !change.selected.is_subset(&change.dates)
@@ -66,6 +66,6 @@ impl Sale {
                 self.send_series_update(*date, &new.details, edit, Sending::First);
             }
         }
-        no_seats()
+        success()
     }
 }

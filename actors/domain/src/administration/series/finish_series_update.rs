@@ -2,15 +2,15 @@
 //! queue, and reports the result to the organiser.
 
 use crate::command::Message;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn finish_series_update(&mut self, number: u64, report: &[u8]) -> SeatsResult {
+    pub(crate) fn finish_series_update(&mut self, number: u64, report: &[u8]) -> CommandResult {
         let queue = &self.extensions.series;
         let index = usize::try_from(number.wrapping_sub(queue.finished)).unwrap_or(usize::MAX);
         if index >= queue.updates.len() {
-            return no_seats();
+            return success();
         }
         let queue = self.series_inbox_mut();
         // No number is used again, so a repeated command ends no other update.
@@ -21,6 +21,6 @@ impl Sale {
             let (id, report) = (edit.id, report.to_vec());
             self.send(update.organiser, Message::SeriesReport { id, report });
         }
-        no_seats()
+        success()
     }
 }

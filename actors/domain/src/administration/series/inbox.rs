@@ -94,7 +94,7 @@ impl Sale {
     }
 
     pub(crate) fn series_inbox_mut(&mut self) -> &mut SeriesInbox {
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.series)
     }
 

@@ -3,10 +3,10 @@
 use onsale_core::ids::SaleId;
 
 use super::SeriesTable;
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 
 impl SeriesTable {
-    pub(crate) fn leave_series(&mut self, date: SaleId) -> SeatsResult {
+    pub(crate) fn leave_series(&mut self, date: SaleId) -> CommandResult {
         self.all.retain(|_, series| {
             series.dates.remove(&date);
             !series.dates.is_empty()
@@ -14,6 +14,6 @@ impl SeriesTable {
         for report in self.edits.iter_mut().filter_map(|it| it.reports.get_mut(&date)) {
             report.get_or_insert_default();
         }
-        no_seats()
+        success()
     }
 }

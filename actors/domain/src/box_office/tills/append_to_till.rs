@@ -6,7 +6,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 
 use super::{Action, CLOSED, INVALID, NAME_IN_USE, Session, Step, Tills};
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 
 const OPEN_MAX: usize = 200;
 const STEPS_MAX: usize = 100;
@@ -15,7 +15,7 @@ const COUNTED_BYTES_MAX: usize = 16 << 10;
 
 impl Tills {
     /// Appends the only step of `change` to its session. A retry changes nothing.
-    pub(crate) fn append_to_till(&mut self, change: &Session) -> SeatsResult {
+    pub(crate) fn append_to_till(&mut self, change: &Session) -> CommandResult {
         let bytes_max = |step: &Step| if step.counted.is_some() { COUNTED_BYTES_MAX } else { CHANGE_BYTES_MAX };
         let step = match change.steps.as_slice() {
             [step] if change.to_bytes().len() <= bytes_max(step) => step,
@@ -24,7 +24,7 @@ impl Tills {
         let is_retry = |it: &Step| (it.call, it.action, it.amount) == (step.call, step.action, step.amount);
         let full = |max: usize| Err(Rejection::TooMuchToKeep { max: max as u32 });
         let session = match (self.get(change.id), step.action) {
-            (Some(stored), _) if stored.steps.iter().any(is_retry) => return no_seats(),
+            (Some(stored), _) if stored.steps.iter().any(is_retry) => return success(),
             (None, Action::Open) => {
                 if self.open.values().any(|it| it.name.eq_ignore_ascii_case(&change.name)) {
                     return Err(NAME_IN_USE);
@@ -48,6 +48,6 @@ impl Tills {
             }
         };
         self.merge(&Arc::new(session));
-        no_seats()
+        success()
     }
 }

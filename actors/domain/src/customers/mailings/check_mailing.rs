@@ -3,11 +3,11 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::mailings::{Events, Mailings, Status};
 
 impl Mailings {
-    pub(crate) fn check_mailing(&mut self, id: u128, events: &Events) -> SeatsResult {
+    pub(crate) fn check_mailing(&mut self, id: u128, events: &Events) -> CommandResult {
         if let Some(mailing) = self.get_mut(id)
             && mailing.is_open()
         {
@@ -17,6 +17,6 @@ impl Mailings {
             }
             mailing.events = Arc::new(events.clone());
         }
-        no_seats()
+        success()
     }
 }

@@ -6,7 +6,7 @@ use std::sync::Arc;
 use onsale_core::rejection::Rejection;
 use onsale_core::stored::Stored as _;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::customers::mailings::{Audience, Content, Mailing, OPEN_MAX, Status, TEXT_BYTES_MAX};
 use crate::sale::Sale;
 
@@ -15,7 +15,7 @@ const BYTES_MAX: usize = TEXT_BYTES_MAX + 8_000;
 const REMINDED_MAX: usize = 100_000;
 
 impl Sale {
-    pub(crate) fn create_mailing(&mut self, content: &Content) -> SeatsResult {
+    pub(crate) fn create_mailing(&mut self, content: &Content) -> CommandResult {
         check_len(content.to_bytes().len(), BYTES_MAX)?;
         let (now_ms, is_reminder) = (self.now_ms, content.is_reminder());
         let mut mailings = self.organiser().map(|it| it.mailings.clone()).unwrap_or_default();
@@ -23,7 +23,7 @@ impl Sale {
             if known.content.texts != content.texts || !is_reminder && known.content.audience != content.audience {
                 return Err(Rejection::ReferenceInUse);
             }
-            return no_seats();
+            return success();
         }
         let mut content = content.clone();
         if is_reminder && let Audience::Holders { event, filter, .. } = &mut content.audience {
@@ -32,7 +32,7 @@ impl Sale {
             reminded.retain(|it| it.0 > now_ms);
             filter.reminded_starts_ms.retain(|it| *it > now_ms && reminded.insert((*it, *event)));
             let Some(new_ms) = filter.reminded_starts_ms.first() else {
-                return no_seats();
+                return success();
             };
             // It fell due with its first new start.
             content.send_at_ms = content.send_at_ms.saturating_add(new_ms.saturating_sub(first_ms));
@@ -64,6 +64,6 @@ impl Sale {
         check_len(open.count(), OPEN_MAX)?;
         mailings.trim();
         self.organiser_mut()?.mailings = mailings;
-        no_seats()
+        success()
     }
 }

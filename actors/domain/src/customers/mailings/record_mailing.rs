@@ -2,13 +2,13 @@
 
 use onsale_core::features::Feature;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::customers::mailings::{FAILURES_MAX, Mailing, Progress, RETRIES_MAX, Status, WINDOW};
 use crate::orders::outbox::CAUSE_MAX;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn record_mailing(&mut self, progress: &Progress) -> SeatsResult {
+    pub(crate) fn record_mailing(&mut self, progress: &Progress) -> CommandResult {
         check_len(progress.retries.len().max(progress.failures.len()), WINDOW)?;
         for cause in progress.failures.iter().map(|it| &it.1).chain([&progress.problem]) {
             check_len(cause.len(), CAUSE_MAX)?;
@@ -21,7 +21,7 @@ impl Sale {
         }
         let mailing = organiser.mailings.get_mut(progress.id);
         let Some(mailing) = mailing.filter(|it| is_next(it)) else {
-            return no_seats();
+            return success();
         };
         mailing.step = mailing.step.wrapping_add(1);
         mailing.sent = mailing.sent.saturating_add(progress.sent);
@@ -31,7 +31,7 @@ impl Sale {
         }
         mailing.failures.truncate(FAILURES_MAX);
         if !mailing.is_open() {
-            return no_seats();
+            return success();
         }
         mailing.next = progress.next;
         mailing.problem.clone_from(&progress.problem);
@@ -51,6 +51,6 @@ impl Sale {
             mailing.finish(Status::Sent);
             organiser.mailings.trim();
         }
-        no_seats()
+        success()
     }
 }

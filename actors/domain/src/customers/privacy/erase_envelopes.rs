@@ -6,15 +6,15 @@
 
 use std::collections::BTreeSet;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Origin};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn erase_envelopes(&mut self, numbers: &[u32]) -> SeatsResult {
+    pub(crate) fn erase_envelopes(&mut self, numbers: &[u32]) -> CommandResult {
         check_len(numbers.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.keep_counting(numbers);
         // Also remove the waiting-room visitors who joined under these names, and staff notes about these orders.
         self.withdraw_entrants(numbers);
@@ -22,7 +22,7 @@ impl Sale {
         let erased = self.vault.erase(numbers);
         let header = self.vault.header_mut();
         header.erased = header.erased.saturating_add(erased);
-        no_seats()
+        success()
     }
 
     /// Removes the notes of the orders to which these vault entries belong, and of their successors through exchanges.

@@ -9,7 +9,7 @@ use std::sync::Arc;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Phase;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::customers::privacy::retention::Retention;
 use crate::money::invoicing::archive::KEEP_YEARS;
 use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Purpose};
@@ -53,11 +53,11 @@ fn has_texts(record: &AfterSaleRecord) -> bool {
 }
 
 impl Sale {
-    pub(crate) fn expire_texts(&mut self, starts_at_ms: u64) -> SeatsResult {
+    pub(crate) fn expire_texts(&mut self, starts_at_ms: u64) -> CommandResult {
         let now_ms = self.now_ms;
         let overdue = Vec::from_iter(self.overdue_texts(starts_at_ms, now_ms).take(ENVELOPES_PER_COMMAND_MAX));
 
-        self.changing = true;
+        self.checks_passed = true;
         for owner in overdue {
             match owner {
                 Owner::Event => self.note.clear(),
@@ -71,7 +71,7 @@ impl Sale {
         }
         // Erasing nothing still triggers the scrub.
         self.vault.erase(&[]);
-        no_seats()
+        success()
     }
 
     /// `starts_at_ms` is the event's start in the cluster map.

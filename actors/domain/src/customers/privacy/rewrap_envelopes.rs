@@ -9,21 +9,21 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crate::administration::import::Item;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{ENVELOPES_PER_COMMAND_MAX, Envelope};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> SeatsResult {
+    pub(crate) fn rewrap_envelopes(&mut self, keys: &[((u32, u128), Vec<u8>)]) -> CommandResult {
         check_len(keys.len(), ENVELOPES_PER_COMMAND_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         for ((number, fingerprint), key) in keys {
             self.vault.rewrap(*number, *fingerprint, key);
         }
         // Erasing nothing still triggers the scrub.
         self.vault.erase(&[]);
-        no_seats()
+        success()
     }
 
     /// Counts the envelopes by the master key that opens them. Those of an unfinished exchange or import count too,

@@ -7,7 +7,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
 use super::{Exchange, ExchangeWork};
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::exchanges::{CounterQuote, RebookDecision, TradeIn};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::outbox::OutboxTopic;
@@ -108,7 +108,7 @@ impl Sale {
         &mut self,
         cmd: &TradeIn,
         note: Option<&Arc<Envelope>>,
-        take_back: impl FnOnce(&mut Sale) -> SeatsResult,
+        take_back: impl FnOnce(&mut Sale) -> CommandResult,
     ) -> Result<(), Rejection> {
         // The trade-in appends a reversal, the record of the returned tickets, at this index.
         let index = self.reversals(cmd.order).len();
@@ -130,7 +130,7 @@ impl Sale {
             return;
         }
         let (event, order) = (cmd.new_event, cmd.new_order);
-        self.changing = true;
+        self.checks_passed = true;
         self.change_after_sale_record(cmd.order, |record| {
             record.rebooked.retain(|it| it.order != order || it.reversal.is_some());
             record.rebooked.push(RebookDecision { event, order, reversal });

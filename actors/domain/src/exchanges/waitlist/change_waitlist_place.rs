@@ -13,7 +13,7 @@ use onsale_core::ids::{HoldId, PartnerId};
 use onsale_core::price::Price;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
@@ -23,13 +23,13 @@ impl Sale {
         id: HoldId,
         new: HoldId,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let list = &self.extensions.waitlist;
         let party = list.reserved.iter().find(|it| (it.id, it.partner) == (id, partner));
         let held = self.seating.check_hold(party.ok_or(Rejection::UnknownVisitor)?.hold, partner)?;
         let old = held.hold().clone();
         if old.id == new {
-            return no_seats();
+            return success();
         }
         if self.seating.hold(new).is_some() || list.parties().any(|it| it.id == new) {
             return Err(Rejection::HoldIdInUse);
@@ -47,13 +47,13 @@ impl Sale {
         if let Some(party) = reserved.iter_mut().find(|it| it.id == id) {
             party.hold = new;
         }
-        no_seats()
+        success()
     }
 
-    pub(crate) fn change_waitlist_place(&mut self, partner: PartnerId, hold: HoldId, tickets: u8) -> SeatsResult {
+    pub(crate) fn change_waitlist_place(&mut self, partner: PartnerId, hold: HoldId, tickets: u8) -> CommandResult {
         let place = self.waitlist_places().find(|it| (it.party.id, it.party.partner) == (hold, partner));
         let Some(mut party) = place.map(|it| it.party.clone()) else {
-            return if tickets == 0 { no_seats() } else { Err(Rejection::UnknownVisitor) };
+            return if tickets == 0 { success() } else { Err(Rejection::UnknownVisitor) };
         };
         party.wanted.tickets = tickets;
         if tickets == 0 {
@@ -62,7 +62,7 @@ impl Sale {
             self.check_may_wait(&party)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         if tickets == 0 {
             // `serve_waitlist` follows, and releases the hold of a party without a contact.
             self.vault.remove_visitor(party.visitor);
@@ -72,6 +72,6 @@ impl Sale {
                 *stored = party;
             }
         }
-        no_seats()
+        success()
     }
 }

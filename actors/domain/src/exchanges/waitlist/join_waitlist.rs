@@ -11,7 +11,7 @@ use onsale_core::ids::{ChannelId, PartnerId};
 use onsale_core::rejection::{Phase, Rejection};
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::exchanges::waitlist::HEAD_START_MS;
 use crate::orders::TicketIndexKey;
 use crate::orders::vault::{Envelope, Origin};
@@ -24,7 +24,7 @@ const ROUND_MAX: usize = 2_000;
 const SEARCH_MAX: usize = 100;
 
 impl Sale {
-    pub(crate) fn join_waitlist(&mut self, request: &Request<'_>, contact: &Arc<Envelope>, party: u8) -> SeatsResult {
+    pub(crate) fn join_waitlist(&mut self, request: &Request<'_>, contact: &Arc<Envelope>, party: u8) -> CommandResult {
         self.check_waitlist_open(contact)?;
         let origin = Origin::Waitlist { channel: request.channel, party: party.max(1) };
         let existing = self.waitlist_entry(request.partner, contact);
@@ -32,12 +32,12 @@ impl Sale {
             check_len(self.vault.waitlist().len(), ROWS_MAX)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         match existing {
             Some(number) => self.vault.change_waitlisted(number, origin),
             None => _ = self.store_envelope(request.partner, origin, contact),
         }
-        no_seats()
+        success()
     }
 
     pub(crate) fn check_waitlist_open(&self, contact: &Envelope) -> Result<(), Rejection> {

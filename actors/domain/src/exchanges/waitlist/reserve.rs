@@ -59,7 +59,7 @@ impl Sale {
 
     #[cold]
     pub(crate) fn serve_waitlist(&mut self, changes: &mut Vec<Change>) {
-        self.changing = true;
+        self.checks_passed = true;
         self.end_reservations(changes);
         if self.check_on_sale(SaleAction::Purchase, [], self.now_ms).is_ok() {
             self.reserve_for_parties(changes);

@@ -6,7 +6,7 @@ use onsale_core::ids::{BuyerId, HoldId};
 use onsale_core::rejection::Rejection;
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::exchanges::waitlist::{PARTIES_MAX, Party, Wanted};
 use crate::orders::vault::{Envelope, Origin, Tag};
 use crate::sale::Sale;
@@ -27,7 +27,7 @@ impl Sale {
         contact: &Arc<Envelope>,
         is_verified: bool,
         wanted: &Wanted,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let Some(reserve_ms) = self.options().waitlist_reserve_ms else {
             return self.join_waitlist(request, contact, wanted.tickets);
         };
@@ -38,14 +38,14 @@ impl Sale {
         let is_same_inbox = |other: &Envelope| inbox(other) == inbox(contact);
         if let Some(place) = self.waitlist_places().find(|it| [it.party.id, it.party.hold].contains(&hold)) {
             let is_retry = place.party.partner == request.partner && is_same_inbox(&place.contact.envelope);
-            return if is_retry { no_seats() } else { Err(Rejection::HoldIdInUse) };
+            return if is_retry { success() } else { Err(Rejection::HoldIdInUse) };
         }
         let (visitor, partner, channel) = (self.vault.total_stored(), request.partner, request.channel);
         let mut party = Party { id: hold, visitor, hold, buyer, partner, channel, wanted: wanted.clone(), reserve_ms };
         self.check_may_wait(&party)?;
         check_len(self.waitlist_places().count().saturating_add(1), PARTIES_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let existing = self.waitlist_places().find(|it| is_same_inbox(&it.contact.envelope));
         if let Some(place) = existing {
             party.visitor = place.party.visitor;
@@ -56,7 +56,7 @@ impl Sale {
                     Some(until_ms) => self.notify_visitor(party.visitor, until_ms),
                     None => self.notify_waitlisted(party.visitor),
                 }
-                return no_seats();
+                return success();
             }
             self.vault.remove_visitor(party.visitor);
         }
@@ -68,6 +68,6 @@ impl Sale {
         let position = waiting.partition_point(|it| it.visitor < visitor);
         waiting.insert(position, party);
         self.notify_waitlisted(visitor);
-        no_seats()
+        success()
     }
 }

@@ -8,7 +8,7 @@ use onsale_core::price::{Price, Skip};
 use onsale_core::promo_codes::CodeState;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::holds::buyer_limits::Inbox;
 use crate::sale::Sale;
 
@@ -20,14 +20,14 @@ impl Sale {
         id: HoldId,
         buyer_inbox: Inbox,
         used_elsewhere: &[u8],
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let held = self.seating.check_hold(id, partner)?;
         self.orders.check_no_open_payment(id)?;
         let hold = held.hold();
         let mut used = self.used_discounts(hold, buyer_inbox);
         used.extend(used_elsewhere);
         if used.is_empty() {
-            return no_seats();
+            return success();
         }
         let (buyer, add_ons) = (self.seating.buyer(partner, hold.buyer), self.add_ons());
         let sections = self.seating.remaining_sections(&hold.seats, &SeatRuns::default());
@@ -45,10 +45,10 @@ impl Sale {
         let price =
             prices.price_remaining(&price, hold.channel, buyer, &sections, &add_ons).ok_or(Rejection::NoPrices)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.digest = mix(self.digest, price.total as u64);
         prices.release(id, buyer);
         prices.reserve_unchecked(price, id, buyer);
-        no_seats()
+        success()
     }
 }

@@ -15,7 +15,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::waiting_room::QueueState;
 
 use crate::command::Request;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::vault::{CHECKOUT_HOLDERS_MAX, Envelope, Origin, Tag, Vault};
 use crate::sale::Sale;
 
@@ -45,7 +45,7 @@ impl Sale {
         visitor: VisitorId,
         class: u8,
         holders: &[Arc<Envelope>],
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_len(holders.len(), CHECKOUT_HOLDERS_MAX)?;
         self.vault.check_all(holders.iter())?;
         let room = self.room().ok_or(Rejection::NoRoom)?;
@@ -58,7 +58,7 @@ impl Sale {
         if status.is_some_and(|it| it.partner != request.partner || !room.is_present(it.number)) {
             // The visitor joined through another partner, or their turn is over. Answer as for an ordinary join, which
             // creates no new position until the visitor has left, so there are no names to store.
-            return self.add_visitor(request, visitor, class, party).and(no_seats());
+            return self.add_visitor(request, visitor, class, party).and(success());
         }
         let mut outdated = Vec::new();
         for (at, holder) in (0_u16..).zip(holders) {
@@ -84,7 +84,7 @@ impl Sale {
             }
         }
         if status.is_some() {
-            return no_seats();
+            return success();
         }
         // The number that the new visitor is about to get.
         let number = room.visitor_counts().joined as u32;
@@ -97,7 +97,7 @@ impl Sale {
             let origin = Origin::Entrant { number };
             self.store_envelope(request.partner, origin, holder);
         }
-        no_seats()
+        success()
     }
 
     /// Returns whether a checkout would refuse this document. With passes or slots, that depends on what is bought.

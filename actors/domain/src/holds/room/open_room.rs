@@ -21,7 +21,7 @@ impl Sale {
         // Before log level 2, visitor keys were shared by all partners. A room keeps the mode that it was created with.
         let own_keys = self.has(Feature::BuyersPerPartner) && !self.seating.rules().shared_buyers;
         let room = WaitingRoom::new(self.hash_seed, plan.clone())?.with_partner_scoped_keys(own_keys);
-        self.changing = true;
+        self.checks_passed = true;
         self.room = Some(Box::new(room));
         Ok(self.done(0, SeatRuns::default()))
     }

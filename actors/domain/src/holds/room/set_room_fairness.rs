@@ -6,7 +6,7 @@
 
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
@@ -15,13 +15,13 @@ impl Sale {
         is_fair: bool,
         scarce_pass_tickets: Option<u16>,
         alias_secret: [u8; 32],
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let room = self.room.as_mut().ok_or(Rejection::NoRoom)?;
         if scarce_pass_tickets == Some(0) {
             return Err(Rejection::RoomPlanInvalid);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let options = &mut self.after_sale.header.room_options;
         if room.start_aliases(alias_secret) {
             options.alias_secret = Some(alias_secret);
@@ -33,6 +33,6 @@ impl Sale {
         options.scarce_pass_tickets = scarce_pass_tickets.filter(|_| is_fair);
         self.seating.limit_visitors(is_fair);
         self.ration_passes();
-        no_seats()
+        success()
     }
 }

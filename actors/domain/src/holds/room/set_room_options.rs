@@ -9,7 +9,7 @@ use onsale_core::change::{Change, Fact};
 use onsale_core::rejection::Rejection;
 use onsale_core::waiting_room::options::{HIGH_DEMAND_TICKETS, MESSAGE_BYTES_MAX, MESSAGE_LANGUAGES_MAX};
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::sale::Sale;
 
 impl Sale {
@@ -19,7 +19,7 @@ impl Sale {
         message: Option<&[(String, String)]>,
         alias_secret: [u8; 32],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.room().ok_or(Rejection::NoRoom)?;
         let texts = message.unwrap_or_default();
         check_len(texts.len(), MESSAGE_LANGUAGES_MAX)?;
@@ -31,13 +31,13 @@ impl Sale {
             self.tighten_for_high_demand(alias_secret, changes)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         let options = &mut self.after_sale.header.room_options;
         options.is_high_demand = high_demand.unwrap_or(options.is_high_demand);
         if let Some(message) = message {
             options.message = message.to_vec();
         }
-        no_seats()
+        success()
     }
 
     /// Changes nothing if it fails.

@@ -4,13 +4,13 @@ use std::sync::Arc;
 
 use onsale_core::ids::PartnerId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::invoicing::archive::Filing;
 use crate::orders::vault::Origin;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn file_invoices(&mut self, filing: &Filing) -> SeatsResult {
+    pub(crate) fn file_invoices(&mut self, filing: &Filing) -> CommandResult {
         let records = filing.orders.iter().flat_map(|(_, records)| records);
         self.vault.check_all(records.filter_map(|it| it.customer.as_ref()))?;
 
@@ -27,6 +27,6 @@ impl Sale {
                 invoices.insert(filing, Arc::clone(&record.document), customer);
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -82,7 +82,7 @@ impl Sale {
         if !self.has(Feature::StoredInvoices) || self.after_sale.to_invoice.contains_key(&order) {
             return;
         }
-        self.changing = true;
+        self.checks_passed = true;
         self.carry_invoice_over(order);
         // Remember the contact in the after-sale record and the number of reversals (refunds, exchanges and
         // chargebacks), so that `issue_invoices` can tell what the command changed.

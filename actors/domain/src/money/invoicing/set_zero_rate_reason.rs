@@ -2,15 +2,15 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 use crate::sale::after_sale::TEXT_MAX;
 
 impl Sale {
-    pub(crate) fn set_zero_rate_reason(&mut self, reason: &str) -> SeatsResult {
+    pub(crate) fn set_zero_rate_reason(&mut self, reason: &str) -> CommandResult {
         check_len(reason.len(), TEXT_MAX)?;
 
         Arc::make_mut(&mut self.organiser_mut()?.invoices).zero_rate_reason = reason.into();
-        no_seats()
+        success()
     }
 }

@@ -6,14 +6,14 @@ use std::sync::Arc;
 
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn add_buyer_email(&mut self, destination: &String, next: u32) -> SeatsResult {
+    pub(crate) fn add_buyer_email(&mut self, destination: &String, next: u32) -> CommandResult {
         check_texts([destination])?;
         if !self.options().awaits_mail_server || self.policy().destinations.contains(destination) {
-            return no_seats();
+            return success();
         }
         let mut policy = Arc::clone(self.policy());
         Arc::make_mut(&mut policy).destinations.insert(0, destination.clone());
@@ -21,7 +21,7 @@ impl Sale {
             return Err(Rejection::RulesInvalid);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         Arc::make_mut(&mut self.extensions.options).awaits_mail_server = false;
         // Destinations are no term of an order, so this needs no new version.
         if let Some((_, newest)) = self.after_sale.header.policies.last_mut() {
@@ -31,6 +31,6 @@ impl Sale {
         if let Ok(position) = self.position_mut(destination) {
             position.next = position.next.min(next);
         }
-        no_seats()
+        success()
     }
 }

@@ -6,7 +6,7 @@
 
 use onsale_core::stored;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::outbox::{CAUSE_MAX, OutboxEntry, UndeliveredMessage};
 use crate::sale::Sale;
 
@@ -31,7 +31,7 @@ pub struct Attempts {
 stored!(Attempts: destination resets from next previous finished retrying failed; added 62: delivered channel);
 
 impl Sale {
-    pub(crate) fn record_attempts(&mut self, attempts: &Attempts) -> SeatsResult {
+    pub(crate) fn record_attempts(&mut self, attempts: &Attempts) -> CommandResult {
         let retrying = attempts.retrying.iter().map(|message| (message, false));
         let messages = retrying.chain(attempts.failed.iter().map(|message| (message, true)));
         for (message, _) in messages.clone() {
@@ -41,7 +41,7 @@ impl Sale {
             attempts.resets == self.reset_count() && (attempts.from..=self.outbox_len()).contains(&attempts.next);
         let position = self.position_mut(&attempts.destination)?;
         if !is_valid || position.next != attempts.from {
-            return no_seats();
+            return success();
         }
 
         (position.next, position.previous) = (attempts.next, attempts.previous);
@@ -65,6 +65,6 @@ impl Sale {
                 entry.delivered |= attempts.channel & OutboxEntry::CHANNELS;
             }
         }
-        no_seats()
+        success()
     }
 }

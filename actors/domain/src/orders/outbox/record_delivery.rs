@@ -3,7 +3,7 @@
 
 use onsale_core::stored;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 /// The most refused messages that are listed. The oldest are kept, because rewinding to them also resends the rest.
@@ -25,7 +25,7 @@ pub struct Delivery {
 stored!(Delivery: destination resets from next previous set_aside);
 
 impl Sale {
-    pub(crate) fn record_delivery(&mut self, delivery: &Delivery) -> SeatsResult {
+    pub(crate) fn record_delivery(&mut self, delivery: &Delivery) -> CommandResult {
         let is_valid =
             delivery.resets == self.reset_count() && (delivery.from..=self.outbox_len()).contains(&delivery.next);
         let position = self.position_mut(&delivery.destination)?;
@@ -34,6 +34,6 @@ impl Sale {
             position.set_aside.extend(&delivery.set_aside);
             position.set_aside.truncate(SET_ASIDE_MAX);
         }
-        no_seats()
+        success()
     }
 }

@@ -3,12 +3,12 @@
 
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::outbox::OutboxCursor;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn rewind_post(&mut self, destination: &str, next: u32) -> SeatsResult {
+    pub(crate) fn rewind_post(&mut self, destination: &str, next: u32) -> CommandResult {
         let position = self.position_mut(destination)?;
         if next < position.next {
             // The later messages will be sent again, so drop them from the failure and retry lists. `set_aside` is the
@@ -25,7 +25,7 @@ impl Sale {
         } else {
             position.forget_failed();
         }
-        no_seats()
+        success()
     }
 
     pub(crate) fn position_mut(&mut self, destination: &str) -> Result<&mut OutboxCursor, Rejection> {

@@ -11,7 +11,7 @@ use onsale_core::orders::Payment;
 use onsale_core::price::{AMOUNT_MAX, ShortString};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::basket_part::Basket;
 use crate::packages::baskets::EVENTS_MAX;
 use crate::protocol::transaction::first_and_others;
@@ -26,7 +26,7 @@ impl Sale {
         basket: &Arc<Basket>,
         provider: ShortString,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         first_and_others(&Vec::from_iter(basket.parts.iter().map(|part| part.event)))?;
         check_len(basket.parts.len(), EVENTS_MAX)?;
         if basket.partner != partner {
@@ -53,19 +53,19 @@ impl Sale {
         let has_gift_card = self.basket_credit(basket, own)? > 0;
         self.release_gift_card(own.hold, has_gift_card.then_some(order));
         if event != basket.first() {
-            return no_seats();
+            return success();
         }
 
         self.put_basket(basket, own);
         if money.amount == 0 {
             self.begin_basket(Arc::clone(basket), held, None, changes);
-            return no_seats();
+            return success();
         }
         let (hold, deal) = (held.hold(), Some(Box::new(basket.deal())));
         self.orders.await_payment(new, hold, provider, money, deal, self.now_ms);
         self.flag_excess_attempts(order, partner, hold.buyer);
         self.enable_slow_payment(order, slow, changes);
         self.announce_basket_payment(order);
-        no_seats()
+        success()
     }
 }

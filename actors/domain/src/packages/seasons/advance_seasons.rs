@@ -9,7 +9,7 @@ use onsale_core::change::Change;
 use onsale_core::features::Feature;
 use onsale_core::ids::OrderId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 /// The most season tickets that one command handles, so that buyers' commands are not delayed.
@@ -21,7 +21,7 @@ impl Sale {
         self.has(Feature::Protocol) && self.has_seasons_due() && self.seasons_to_advance().next().is_some()
     }
 
-    pub(crate) fn advance_seasons(&mut self, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn advance_seasons(&mut self, changes: &mut Vec<Change>) -> CommandResult {
         for (order, begins_round) in Vec::from_iter(self.seasons_to_advance().take(ADVANCE_MAX)) {
             self.report_share(order);
             self.announce_dispute(order);
@@ -29,7 +29,7 @@ impl Sale {
                 self.begin_round(order, None, changes);
             }
         }
-        no_seats()
+        success()
     }
 
     /// Returns the orders with something to send, and whether each has a round that lacks its transaction.

@@ -8,7 +8,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::{HoldId, OrderId, PartnerId, SaleId};
 use onsale_core::payment_reference::PaymentReference;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::orders::season_part::{Season, Terms};
 use crate::protocol::transaction::first_and_others;
 use crate::sale::Sale;
@@ -23,7 +23,7 @@ impl Sale {
         events: &[SaleId],
         payment: &PaymentReference,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (first, others) = first_and_others(events)?;
         let held = self.check_season_hold(order, hold, partner)?;
 

@@ -11,12 +11,12 @@
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::season_part::SeasonStatus;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn cancel_season(&mut self, partner: PartnerId, order: OrderId, by_tiers: bool) -> SeatsResult {
+    pub(crate) fn cancel_season(&mut self, partner: PartnerId, order: OrderId, by_tiers: bool) -> CommandResult {
         let season = self.season_of(order, partner)?;
         match season.standing {
             _ if !season.is_idle() => return Err(Rejection::SeasonUnderWay),
@@ -32,6 +32,6 @@ impl Sale {
         } else {
             self.pin_order(order, season.clone(), round)?;
         }
-        no_seats()
+        success()
     }
 }

@@ -138,7 +138,7 @@ impl Sale {
     }
 
     fn issuer_mut(&mut self, first: SaleId) -> &mut Issuer {
-        self.changing = true;
+        self.checks_passed = true;
         let cards = Arc::make_mut(&mut self.extensions.season_cards);
         cards.issuers.entry(first).or_default()
     }

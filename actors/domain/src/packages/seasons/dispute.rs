@@ -11,7 +11,7 @@ use onsale_core::ids::{OrderId, SaleId};
 use onsale_core::orders::DisputeStage;
 use onsale_core::price::sum;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::orders::season_part::{DisputeStatus, Season, SeasonStatus};
 use crate::sale::Sale;
 
@@ -68,7 +68,7 @@ impl Sale {
         order: OrderId,
         mut season: Season,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let amount = season.take_shares();
         season.dispute.status = DisputeStatus::Refunded;
         self.repay_season(order, &season, amount);

@@ -9,7 +9,7 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection;
 
 use crate::command::Request;
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::event::on_sale::SaleAction;
 use crate::holds::cart::CounterCart;
 use crate::packages::seasons::renewal::{Offer, PURPOSE};
@@ -25,7 +25,7 @@ impl Sale {
         code: u128,
         cart: &CounterCart,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let cmd = PlaceHold {
             hold,
             buyer,
@@ -60,7 +60,7 @@ impl Sale {
         cmd: &PlaceHold<'_>,
         code: u128,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let kept = cmd.seats.iter().filter(|seat| self.is_kept_for_renewal(**seat));
         let mut kept = Vec::from_iter(kept.map(|seat| SeatRun { section: seat.section, count: 1, first: seat.seat }));
         kept.sort_unstable_by_key(|run| (run.section, run.first));

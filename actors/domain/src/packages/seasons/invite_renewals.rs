@@ -4,19 +4,19 @@ use std::sync::Arc;
 
 use onsale_core::ids::OrderId;
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::orders::outbox::OutboxTopic;
 use crate::packages::seasons::renewal::{BATCH_MAX, Invitation};
 use crate::protocol::EVENTS_MAX;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn invite_renewals(&mut self, invitation: &Arc<Invitation>, orders: &[OrderId]) -> SeatsResult {
+    pub(crate) fn invite_renewals(&mut self, invitation: &Arc<Invitation>, orders: &[OrderId]) -> CommandResult {
         check_texts([&invitation.period.previous, &invitation.season, &invitation.shop_url])?;
         check_len(orders.len(), BATCH_MAX)?;
         check_len(invitation.events.len(), EVENTS_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let renewals = &mut self.extensions.renewals;
         let old = renewals.invitation.replace(Arc::clone(invitation));
         let is_changed = old.as_ref() != Some(invitation);
@@ -34,6 +34,6 @@ impl Sale {
                 self.notify(order, OutboxTopic::RenewalInvited);
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -13,7 +13,7 @@ use onsale_core::orders::{Charge, Payee, Payment};
 use onsale_core::payment_reference::PaymentReference;
 use onsale_core::seating::CheckedHold;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::money::ledger::{Account, Cause};
 use crate::orders::season_part::{Season, SeasonStatus, Share, Stage, Terms};
 use crate::sale::Sale;
@@ -72,7 +72,7 @@ impl Sale {
         if amount == 0 {
             return;
         }
-        self.changing = true;
+        self.checks_passed = true;
         let before = self.season(order).into_iter().flat_map(|it| &it.kept);
         let lowered = before.zip(&season.kept);
         let payees = lowered.map(|(&(event, old), &(_, new))| (Payee::SeasonPart { event }, old.saturating_sub(new)));
@@ -103,12 +103,12 @@ impl Sale {
     }
 
     /// Cancels a charged-back season ticket, unless a round is in progress. Returns the seats released in this event.
-    pub(crate) fn revoke_if_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn revoke_if_charged_back(&mut self, order: OrderId, changes: &mut Vec<Change>) -> CommandResult {
         let is_due = |season: &&Season| {
             season.standing == SeasonStatus::Sold && season.is_revocable() && self.is_charged_back(order, season)
         };
         let Some(season) = self.season(order).filter(is_due).cloned() else {
-            return no_seats();
+            return success();
         };
         // Start a cancellation round and commit it at once (`true`). The money is gone, so no event may refuse.
         let round = season.round.saturating_add(1);

@@ -10,13 +10,13 @@ use onsale_core::change::Change;
 use onsale_core::price::TICKETS_MAX;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::packages::seasons::renewal::{BATCH_MAX, Offer, PURPOSE, Period};
 use crate::sale::Sale;
 use crate::sale::after_sale::ROWS_MAX;
 
 impl Sale {
-    pub(crate) fn offer_renewals(&mut self, period: &Period, new: &[Offer], changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn offer_renewals(&mut self, period: &Period, new: &[Offer], changes: &mut Vec<Change>) -> CommandResult {
         let offers = &self.extensions.renewals.offers;
         check_texts([&period.previous])?;
         check_len(new.len(), BATCH_MAX)?;
@@ -31,7 +31,7 @@ impl Sale {
             return Err(Rejection::SeasonUnderWay);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         if is_other {
             self.extensions.renewals.offers = Arc::default();
         }
@@ -61,7 +61,7 @@ impl Sale {
         renewals.due_ms = Some(period.until_ms.min(TIME_MAX_MS));
         self.count_kept_standing();
         self.end_renewals_if_due(changes);
-        no_seats()
+        success()
     }
 
     /// Releases the seats of an offer, unless it has been accepted or its checkout has begun.

@@ -14,7 +14,7 @@ use onsale_core::outcome::{SeatRun, SeatRuns};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Share, Stage};
 use crate::protocol::Refusal;
 use crate::sale::Sale;
@@ -121,15 +121,15 @@ impl Sale {
         season: &mut Season,
         commits: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let Stage::Pinned { since_ms, deadline_ms } = season.stage else {
-            return no_seats();
+            return success();
         };
         // A cancellation: on commit, refund the part. An abort changes nothing.
         if season.round != PURCHASE_ROUND {
             let is_sold = season.standing == SeasonStatus::Sold;
             if !commits || !is_sold {
-                return no_seats();
+                return success();
             }
             if season.is_return {
                 return Ok(self.return_part(order, season, since_ms, changes));
@@ -153,7 +153,7 @@ impl Sale {
             // The original deadline may have passed during the pin, and a live hold's deadline must be in the future.
             let soonest_ms = self.now_ms.saturating_add(1);
             self.move_deadline(held, deadline_ms.max(soonest_ms), changes);
-            return no_seats();
+            return success();
         }
         let new = self.orders.check_unplaced(order)?;
         season.standing = SeasonStatus::Sold;
@@ -199,10 +199,10 @@ impl Sale {
         round: u32,
         refusal: Option<Refusal>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let is_open = |it: &&Season| it.is_coordinator() && it.round == round && it.is_pinned();
         let Some(mut season) = self.season(order).filter(is_open).cloned() else {
-            return no_seats();
+            return success();
         };
         // A chargeback makes the other events refuse because their shares are too small. Report the root cause instead.
         let (event, unpaid) = (season.terms.first, self.check_round_paid(order, &season).err());
@@ -227,7 +227,7 @@ impl Sale {
     }
 
     /// Ends a round in the first event, once all events have settled.
-    pub(crate) fn finish_round(&mut self, order: OrderId, round: u32, changes: &mut Vec<Change>) -> SeatsResult {
+    pub(crate) fn finish_round(&mut self, order: OrderId, round: u32, changes: &mut Vec<Change>) -> CommandResult {
         let is_decided = |it: &&Season| it.round == round && it.stage == Stage::Decided;
         if let Some(mut season) = self.season(order).filter(is_decided).cloned() {
             season.stage = Stage::Settled;

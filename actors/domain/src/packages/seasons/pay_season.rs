@@ -8,7 +8,7 @@ use onsale_core::orders::{Deal, Money};
 use onsale_core::price::ShortString;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::transaction::first_and_others;
 use crate::sale::Sale;
 
@@ -21,7 +21,7 @@ impl Sale {
         order: OrderId,
         parts: &[(SaleId, i64)],
         provider: ShortString,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (events, prices): (Vec<SaleId>, Vec<i64>) = parts.iter().copied().unzip();
         first_and_others(&events)?;
         let held = self.check_season_hold(order, hold, partner)?;
@@ -39,10 +39,10 @@ impl Sale {
         // Reject a bank transfer, which would lock all the events for days.
         self.check_slow_payment(order, held.hold(), provider, deal.as_deref())?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let (hold, money) = (held.hold(), Money { amount, ..local });
         self.orders.await_payment(new, hold, provider, money, deal, self.now_ms);
         self.flag_excess_attempts(order, partner, hold.buyer);
-        no_seats()
+        success()
     }
 }

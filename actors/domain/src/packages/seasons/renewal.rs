@@ -166,7 +166,7 @@ impl Sale {
     }
 
     pub(crate) fn receive_revoked_renewal_codes(&mut self, email_changes: &[(OrderId, u32)]) {
-        self.changing = true;
+        self.checks_passed = true;
         let offers = self.renewal_offers_mut();
         for &(order, count) in email_changes {
             let known = offers.email_changes.entry(order).or_default();

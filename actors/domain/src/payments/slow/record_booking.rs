@@ -114,7 +114,7 @@ impl Sale {
         money: Money,
         disposition: ChargeDisposition,
     ) {
-        self.changing = true;
+        self.checks_passed = true;
         let now = self.now_ms;
         let _unplaced =
             self.update_payment_and_draft(order, |it| it.record_charge(order, name, money, disposition, now));

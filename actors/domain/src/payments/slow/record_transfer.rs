@@ -9,7 +9,7 @@ use onsale_core::rejection::Rejection;
 use onsale_core::stored;
 use onsale_core::stored::Stored as _;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::money::ledger::{Account, Cause, Custodian, HolderId};
 use crate::sale::Sale;
 use crate::sale::after_sale::{ROWS_MAX, TEXT_MAX};
@@ -65,12 +65,12 @@ stored!(Transfer: 1 ProviderFee { provider }, 2 ProviderPayout { provider }, 3 O
 );
 
 impl Sale {
-    pub(crate) fn record_transfer(&mut self, reference: &str, transfer: Transfer, amount: i64) -> SeatsResult {
+    pub(crate) fn record_transfer(&mut self, reference: &str, transfer: Transfer, amount: i64) -> CommandResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         let (id, hash) = (hash_key(reference), hash_key((transfer, amount).to_bytes()));
         match self.after_sale.transfers.get(id) {
             // The same reference with the same content is a retry, which succeeds without posting again.
-            Some(existing) if *existing == hash => return no_seats(),
+            Some(existing) if *existing == hash => return success(),
             Some(_) => return Err(Rejection::ReferenceInUse),
             None => check_len(self.after_sale.transfers.len(), ROWS_MAX)?,
         }
@@ -99,7 +99,7 @@ impl Sale {
             }
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         if let Some(key) = sold_voucher {
             let labels = &mut self.after_sale.voucher_labels;
             labels.update(key, |label| label.reference = reference.into());
@@ -132,6 +132,6 @@ impl Sale {
         let ledger = &mut self.after_sale.ledger;
         ledger.derive_drafted_transfer(&self.extensions.holders, self.now_ms);
         self.post(Cause::Transfer, OrderId(0));
-        no_seats()
+        success()
     }
 }

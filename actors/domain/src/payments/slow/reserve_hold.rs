@@ -16,7 +16,7 @@ use onsale_core::ids::{BuyerId, HoldId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 use onsale_core::seating::CheckedHold;
 
-use crate::command::service::{SeatsResult, check_len};
+use crate::command::service::{CommandResult, check_len};
 use crate::event::schedule::DAY_MS;
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
@@ -33,7 +33,7 @@ impl Sale {
         until_ms: u64,
         contact: &Arc<Envelope>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let held = self.check_cart(id, partner)?;
         self.check_checkout(held.hold())?;
         self.vault.check_new(contact)?;
@@ -48,7 +48,7 @@ impl Sale {
             check_len(count, RESERVATIONS_MAX)?;
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         // Discard any earlier contact.
         self.take_reservation_contact(id);
         let origin = Origin::Checkout { order: OrderId(id.0), hold: Some(id), place: None, group: 0 };

@@ -6,11 +6,11 @@ use onsale_core::price::ID_MAX;
 use onsale_core::promo_codes::{ADDED_MAX, Codes, Target};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn add_codes(&mut self, target: &Target, codes: &Codes) -> SeatsResult {
+    pub(crate) fn add_codes(&mut self, target: &Target, codes: &Codes) -> CommandResult {
         let prices = self.orders.prices_mut().ok_or(Rejection::NoPrices)?;
         let added = &mut prices.codes.added;
         for text in codes.keys().chain(codes.values()).chain([&target.id]) {
@@ -24,10 +24,10 @@ impl Sale {
         }
         check_len(added.count().saturating_add(new.len()), ADDED_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         if !new.is_empty() {
             Arc::make_mut(added.0.entry(target.clone()).or_default()).extend(new);
         }
-        no_seats()
+        success()
     }
 }

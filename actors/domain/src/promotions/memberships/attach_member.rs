@@ -3,17 +3,17 @@
 use onsale_core::ids::{HoldId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::promotions::memberships::Member;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn attach_member(&mut self, partner: PartnerId, hold: HoldId, member: Option<&Member>) -> SeatsResult {
+    pub(crate) fn attach_member(&mut self, partner: PartnerId, hold: HoldId, member: Option<&Member>) -> CommandResult {
         self.orders.prices().ok_or(Rejection::NoPrices)?;
         if self.seating.hold(hold).is_some() {
             let _own = self.seating.check_hold(hold, partner)?;
         }
         self.put_member_claim(hold, member)?;
-        no_seats()
+        success()
     }
 }

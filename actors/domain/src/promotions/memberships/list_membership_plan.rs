@@ -2,15 +2,15 @@
 
 use onsale_core::ids::SaleId;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::promotions::memberships::EVENTS_MAX;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn list_membership_plan(&mut self, event: SaleId) -> SeatsResult {
+    pub(crate) fn list_membership_plan(&mut self, event: SaleId) -> CommandResult {
         let plans = self.organiser().into_iter().flat_map(|it| &it.membership_plans);
         check_len(plans.filter(|it| **it != event).count(), EVENTS_MAX)?;
         self.organiser_mut()?.membership_plans.insert(event);
-        no_seats()
+        success()
     }
 }

@@ -6,7 +6,7 @@ use onsale_core::price::ID_MAX;
 use onsale_core::promo_codes::Codes;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::promotions::shared_codes::offers::CODES_MAX;
 use crate::protocol::Serial;
 use crate::sale::Sale;
@@ -15,7 +15,7 @@ use crate::sale::Sale;
 const COPIES_MAX: usize = 1_000_000;
 
 impl Sale {
-    pub(crate) fn change_offer_codes(&mut self, id: Serial, add: &Codes, remove: Option<&[String]>) -> SeatsResult {
+    pub(crate) fn change_offer_codes(&mut self, id: Serial, add: &Codes, remove: Option<&[String]>) -> CommandResult {
         let offer = self.shared_offer(id)?;
         let old = &offer.added;
         let mut codes = remove.map_or_else(Codes::new, |_| Codes::clone(&old.codes));
@@ -43,6 +43,6 @@ impl Sale {
                 offer.send_codes(outbox);
             });
         }
-        no_seats()
+        success()
     }
 }

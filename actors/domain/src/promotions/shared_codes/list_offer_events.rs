@@ -2,12 +2,12 @@
 
 use std::sync::Arc;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::promotions::shared_codes::offers::{Cause, Events};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn list_offer_events(&mut self, map_version: u64, events: &Events) -> SeatsResult {
+    pub(crate) fn list_offer_events(&mut self, map_version: u64, events: &Events) -> CommandResult {
         self.check_protocol_capacity()?;
         let offers = &mut self.organiser_mut()?.offers;
         if offers.map_version <= map_version {
@@ -15,6 +15,6 @@ impl Sale {
             (offers.map_version, offers.events) = (map_version, Some(Arc::new(events.clone())));
             self.change_offers(|offer, _, outbox| offer.cover(events, cause, outbox));
         }
-        no_seats()
+        success()
     }
 }

@@ -104,7 +104,7 @@ impl Sale {
     }
 
     pub(super) fn share_mut(&mut self, id: ShareId) -> Option<&mut Share> {
-        self.changing = true;
+        self.checks_passed = true;
         self.extensions.shares.all.get_mut(&id).map(Arc::make_mut)
     }
 

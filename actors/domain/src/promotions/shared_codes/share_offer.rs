@@ -4,7 +4,7 @@ use onsale_core::price::{AMOUNT_MAX, ID_MAX};
 use onsale_core::promo_codes::shared::Terms;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::promotions::shared_codes::VersionedTerms;
 use crate::promotions::shared_codes::offers::Offer;
 use crate::protocol::Serial;
@@ -13,7 +13,7 @@ use crate::sale::Sale;
 const OFFERS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(crate) fn share_offer(&mut self, id: Option<Serial>, terms: &Terms) -> SeatsResult {
+    pub(crate) fn share_offer(&mut self, id: Option<Serial>, terms: &Terms) -> CommandResult {
         let offers = self.offers()?;
         let old = id.map(|id| self.shared_offer(id)).transpose()?.map(|it| &it.current);
         let mut others = offers.all.iter().filter(|(other, _)| Some(**other) != id);
@@ -37,6 +37,6 @@ impl Sale {
         let all = &mut self.organiser_mut()?.offers.all;
         all.entry(id).or_insert_with(|| Offer::new(current.clone()));
         self.change_offer(id, |offer, events, outbox| offer.set_terms(current, events, outbox));
-        no_seats()
+        success()
     }
 }

@@ -10,7 +10,7 @@ use onsale_core::orders::{ChargeDisposition, Payment, Stage, WaitStage};
 use onsale_core::price::sum;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::payments::slow::record_booking::BOOKINGS_MAX;
 use crate::sale::Sale;
 
@@ -23,7 +23,7 @@ impl Sale {
         order: OrderId,
         bookings: &[(u32, i64)],
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         check_len(bookings.len(), BOOKINGS_MAX)?;
         let until_ms = self.now_ms.saturating_add(REOPENED_MS);
         match self.payment(order).filter(|it| it.transfer().is_some()).cloned() {
@@ -34,7 +34,7 @@ impl Sale {
             }
             Some(payment) => self.await_again(&payment, bookings, until_ms, changes)?,
         }
-        no_seats()
+        success()
     }
 
     fn await_again(

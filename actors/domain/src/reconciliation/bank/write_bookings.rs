@@ -9,7 +9,7 @@ use onsale_core::payment_reference::PaymentReference;
 use onsale_core::rejection::Rejection;
 
 use crate::command::Message;
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::payments::slow::transfer::Transfer;
 use crate::reconciliation::bank::{Booking, CHANGED, Share, Texts};
 use crate::returns::ManualRefund;
@@ -18,13 +18,13 @@ use crate::sale::Sale;
 const BOOKINGS_MAX: usize = 1_000;
 
 impl Sale {
-    pub(crate) fn write_bookings(&mut self, version: u64, bookings: &[Arc<Booking>], texts: &Texts) -> SeatsResult {
+    pub(crate) fn write_bookings(&mut self, version: u64, bookings: &[Arc<Booking>], texts: &Texts) -> CommandResult {
         let organiser = self.organiser();
         let book = &organiser.ok_or(Rejection::PhaseForbids { phase: self.phase })?.bank;
         check_len(bookings.len().max(texts.len()), BOOKINGS_MAX)?;
         if book.version() != version {
             let is_retry = bookings.iter().all(|it| book.get(it.number) == Some(it));
-            return if is_retry { no_seats() } else { Err(CHANGED) };
+            return if is_retry { success() } else { Err(CHANGED) };
         }
         let mut count = book.count();
         for booking in bookings {
@@ -49,7 +49,7 @@ impl Sale {
         for order in debited {
             self.send_open_debits(order);
         }
-        no_seats()
+        success()
     }
 
     pub(crate) fn receive_bank_share(
@@ -102,7 +102,7 @@ impl Sale {
         money: Money,
         is_reversal: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (order, mut left) = (payment.order, money.amount);
         for is_owed in [true, false] {
             for index in 0..payment.charges.len() {
@@ -137,6 +137,6 @@ impl Sale {
                 self.record_outside_refund(order, &name, &refund, changes)?;
             }
         }
-        no_seats()
+        success()
     }
 }

@@ -9,7 +9,7 @@ use onsale_core::ids::OrderId;
 use onsale_core::orders::{ChargeDisposition, Dispute, DisputeStage, Payment};
 use onsale_core::ticket::Ticket;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::money::ledger::Cause;
 use crate::orders::TicketRecord;
 use crate::orders::season_part::SeasonStatus;
@@ -55,8 +55,8 @@ impl Sale {
         index: usize,
         dispute: Dispute,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
-        self.changing = true;
+    ) -> CommandResult {
+        self.checks_passed = true;
         // Other events unblock their tickets, as they do after a win.
         self.dispute_season(order, DisputeStage::Won);
         self.dispute_loans(order, DisputeStage::Won);

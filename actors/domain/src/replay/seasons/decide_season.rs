@@ -3,7 +3,7 @@
 use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::protocol::Refusal;
 use crate::sale::Sale;
 
@@ -14,10 +14,10 @@ impl Sale {
         round: u32,
         refusal: Option<Refusal>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         // The command was sent before the upgrade, and a transaction has taken the round over since.
         if self.open_rounds().any(|it| it == (order, round)) {
-            return no_seats();
+            return success();
         }
         self.decide_round(order, round, refusal, changes)
     }

@@ -3,14 +3,14 @@
 
 use onsale_core::ids::OrderId;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> SeatsResult {
+    pub(crate) fn note_share(&mut self, order: OrderId, left: i64) -> CommandResult {
         self.change_share(order, |share| {
             share.reported = share.reported.min(left).max(share.left);
         });
-        no_seats()
+        success()
     }
 }

@@ -11,7 +11,7 @@ use onsale_core::orders::Money;
 use onsale_core::outcome::SeatRun;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Share, Terms};
 use crate::sale::Sale;
 
@@ -26,7 +26,7 @@ impl Sale {
         seats: &[SeatRun],
         paid: Option<(SaleId, Money)>,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         match self.season(order) {
             None if round == PURCHASE_ROUND => {
                 let held = self.check_season_hold(order, terms.hold, terms.partner)?;
@@ -40,13 +40,13 @@ impl Sale {
             None => Err(Rejection::UnknownOrder),
             Some(season) if season.terms != *terms || season.is_coordinator() => Err(Rejection::OrderIdInUse),
             // A repeated pin succeeds.
-            Some(season) if season.round == round && season.is_pinned() => no_seats(),
+            Some(season) if season.round == round && season.is_pinned() => success(),
             Some(season) if season.round >= round => Err(Rejection::SeasonTimedOut),
             Some(season) if season.is_pinned() => Err(Rejection::SeasonUnderWay),
             Some(season) if season.standing == SeasonStatus::Unsold => Err(Rejection::UnknownOrder),
             Some(season) => {
                 self.pin_order(order, season.clone(), round)?;
-                no_seats()
+                success()
             }
         }
     }

@@ -13,7 +13,7 @@ use onsale_core::change::Change;
 use onsale_core::ids::OrderId;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::season_part::{PURCHASE_ROUND, Season, SeasonStatus, Stage, Terms};
 use crate::sale::Sale;
 
@@ -25,24 +25,24 @@ impl Sale {
         terms: &Terms,
         is_agreed: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let matches = |old: &Season| old.terms == *terms && !old.is_coordinator();
         let mut season = match self.season(order) {
             // The usual case: this round has pinned the part.
             Some(old) if matches(old) && old.round == round && old.is_pinned() => old.clone(),
             // A repeated or outdated decision.
-            Some(old) if matches(old) && old.round >= round => return no_seats(),
+            Some(old) if matches(old) && old.round >= round => return success(),
             // A cancellation after a chargeback, which arrives without a pin.
             Some(old) if matches(old) && is_agreed && old.is_revocable() => old.clone().pinned_for(round, self.now_ms),
             _ if is_agreed => return Err(Rejection::UnknownOrder),
             // The remaining cases are aborts that have overtaken their pin.
             Some(old) if matches(old) && old.is_idle() => match old.standing {
-                SeasonStatus::Unsold => return no_seats(),
+                SeasonStatus::Unsold => return success(),
                 SeasonStatus::Sold | SeasonStatus::Cancelled => old.clone(),
             },
             None if round == PURCHASE_ROUND && self.check_season_capacity().is_ok() => Season::unsold(terms.clone()),
             // The ID belongs to another season ticket, or the table is full, so a late pin will always be rejected.
-            _ => return no_seats(),
+            _ => return success(),
         };
         let seats = self.settle_part(order, &mut season, is_agreed, changes)?;
 

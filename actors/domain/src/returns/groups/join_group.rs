@@ -7,13 +7,13 @@ use onsale_core::check_in::normalize_name;
 use onsale_core::ids::{BuyerId, OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_texts, success};
 use crate::orders::{Group, GroupStage};
 use crate::returns::groups::group_key;
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn join_group(&mut self, partner: PartnerId, order: OrderId, name: &String) -> SeatsResult {
+    pub(crate) fn join_group(&mut self, partner: PartnerId, order: OrderId, name: &String) -> CommandResult {
         check_texts([name])?;
         let number = self.orders.check_paid(order, partner)?.index();
         let state = self.group_membership(order).ok_or(Rejection::NotForGroups)?;
@@ -23,7 +23,7 @@ impl Sale {
             return Err(Rejection::NotForGroups);
         }
         if normalize_name(&state.group) == normalize_name(name) {
-            return no_seats();
+            return success();
         }
         if !state.group.is_empty() {
             return Err(Rejection::InGroupAlready);
@@ -45,7 +45,7 @@ impl Sale {
             return Err(Rejection::InGroupAlready);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         group.orders.push(order);
         self.change_after_sale_record(order, |record| {
             record.group_membership.iter_mut().for_each(|it| it.group.clone_from(name));
@@ -58,6 +58,6 @@ impl Sale {
             }
         }
         self.after_sale.groups.update(key, |it| *it = group);
-        no_seats()
+        success()
     }
 }

@@ -122,7 +122,7 @@ impl Sale {
         let returned = self.after_sale_record(order).map_or(0, |record| record.returned);
         let part = max.min(returned).max(0);
         if part > 0 {
-            self.changing = true;
+            self.checks_passed = true;
             self.change_after_sale_record(order, |record| record.returned = returned.saturating_sub(part));
             self.mark_order_changed(order);
         }

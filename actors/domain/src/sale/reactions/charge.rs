@@ -43,7 +43,7 @@ impl Sale {
         // Find the purchase that the charge pays for. `Err` says what happens to the money instead.
         let purchase = match (verdict, &payment) {
             (ChargeMatch::Duplicate, _) => {
-                self.changing = true;
+                self.checks_passed = true;
                 self.orders.close_payment_unless_open(is_open, order, name.provider);
                 return Ok(self.done(0, SeatRuns::default()));
             }
@@ -95,7 +95,7 @@ impl Sale {
         };
 
         // Store the charge and draft its ledger entries. Then complete the purchase, which posts them.
-        self.changing = true;
+        self.checks_passed = true;
         self.has_after_sale = true;
         let disposition = purchase.as_ref().map_or_else(|it| *it, |_| ChargeDisposition::Pays);
         self.digest = mix(self.digest, disposition as u64);

@@ -4,17 +4,17 @@ use onsale_core::check_in::{CHECK_OUT_MAX, Scan};
 use onsale_core::orders::FeedTag;
 use onsale_core::ticket::TicketNumber;
 
-use crate::command::service::{SeatsResult, check_len, no_seats};
+use crate::command::service::{CommandResult, check_len, success};
 use crate::orders::TicketRecord;
 use crate::sale::Sale;
 
 const GATE: &str = "check-out";
 
 impl Sale {
-    pub(crate) fn check_out(&mut self, tickets: &[TicketNumber]) -> SeatsResult {
+    pub(crate) fn check_out(&mut self, tickets: &[TicketNumber]) -> CommandResult {
         check_len(tickets.len(), CHECK_OUT_MAX)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let at_ms = self.now_ms;
         for ticket in tickets {
             if self.ticket_record(*ticket).is_some_and(TicketRecord::is_inside) {
@@ -25,6 +25,6 @@ impl Sale {
                 });
             }
         }
-        no_seats()
+        success()
     }
 }

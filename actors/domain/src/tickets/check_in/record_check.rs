@@ -5,11 +5,11 @@
 
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::vault::Vault;
 
 impl Vault {
-    pub(crate) fn record_check(&mut self, envelope: u32, is_match: bool, now_ms: u64) -> SeatsResult {
+    pub(crate) fn record_check(&mut self, envelope: u32, is_match: bool, now_ms: u64) -> CommandResult {
         let entry = self.get(envelope).ok_or(Rejection::DocumentNeeded)?;
         let until_ms = entry.locked_until_ms();
         if now_ms < until_ms {
@@ -19,6 +19,6 @@ impl Vault {
         if !is_match {
             self.record_miss(envelope, now_ms);
         }
-        no_seats()
+        success()
     }
 }

@@ -12,7 +12,7 @@ use onsale_core::orders::FeedTag;
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::TicketNumber;
 
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::sale::Sale;
 
 /// Enough for an annual pass that enters and exits every day.
@@ -28,17 +28,17 @@ impl Sale {
     }
 
     /// `generation` is the version of the scanned code, which a reissue raises.
-    pub(crate) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> SeatsResult {
+    pub(crate) fn record_scan(&mut self, number: TicketNumber, generation: u16, scan: &Scan) -> CommandResult {
         check_texts([&scan.gate])?;
         self.check_issued(number)?;
         let record = self.ticket_record(number);
         // A scan that staff have undone must not come back through a retry or a repeated upload.
         if record.is_some_and(|it| it.has_undone(scan)) {
-            return if scan.is_offline { no_seats() } else { Err(Rejection::EntryRefused) };
+            return if scan.is_offline { success() } else { Err(Rejection::EntryRefused) };
         }
         let before = record.map_or(&[][..], |record| &record.scans);
         if before.iter().any(|it| it.is_same(scan)) && !planted(Bug::UploadCountsTwice) {
-            return no_seats();
+            return success();
         }
         check_len(before.len().saturating_add(1), SCANS_MAX)?;
         let ticket = self.valid_ticket(number, generation);
@@ -72,7 +72,7 @@ impl Sale {
         }
         let is_first_entry = scan.is_entry() && !before.iter().any(Scan::is_entry);
 
-        self.changing = true;
+        self.checks_passed = true;
         self.feed_scan(FeedTag::Scan, number, scan.id, &scan.gate);
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_add(is_first_entry.into());
@@ -87,7 +87,7 @@ impl Sale {
                 (scan.at_ms, !scan.is_offline, offline_id)
             });
         });
-        no_seats()
+        success()
     }
 
     /// Returns whether a gate that refuses a ticket by log time may judge it by the system clock. A ticket keeps to one

@@ -4,7 +4,7 @@ use onsale_core::change::Change;
 use onsale_core::features::Feature;
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::promotions::memberships::{CardKey, Visit};
 use crate::sale::Sale;
 
@@ -15,13 +15,13 @@ impl Sale {
         visit: Visit,
         needs_place: bool,
         changes: &mut Vec<Change>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.check_not_cancelled()?;
         if self.vault.terms().real_names {
             return Err(Rejection::DocumentNeeded);
         }
         if !self.check_visit(card, visit)? {
-            return no_seats();
+            return success();
         }
         if !visit.is_exit && self.has(Feature::CardPlaces) {
             let place = self.take_card_place(card, visit.day, changes);
@@ -30,6 +30,6 @@ impl Sale {
             }
         }
         self.put_visit(card, visit);
-        no_seats()
+        success()
     }
 }

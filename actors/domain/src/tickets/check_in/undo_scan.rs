@@ -6,17 +6,17 @@ use onsale_core::orders::FeedTag;
 use onsale_core::ticket::TicketNumber;
 
 use super::record_scan::SCANS_MAX;
-use crate::command::service::{SeatsResult, check_len, check_texts, no_seats};
+use crate::command::service::{CommandResult, check_len, check_texts, success};
 use crate::sale::Sale;
 
 impl Sale {
-    pub(crate) fn undo_scan(&mut self, number: TicketNumber, scan: Option<&(u64, String)>) -> SeatsResult {
+    pub(crate) fn undo_scan(&mut self, number: TicketNumber, scan: Option<&(u64, String)>) -> CommandResult {
         self.check_issued(number)?;
         let mut record = self.ticket_record(number).cloned().unwrap_or_default();
         let last = record.last_scan().map(|last| (last.id, last.gate.clone()));
         let scan = scan.cloned().or(last);
         let Some(scan) = scan.filter(|it| !record.undone.contains(it)) else {
-            return no_seats();
+            return success();
         };
         check_texts([&scan.1])?;
         check_len(record.undone.len().saturating_add(1), SCANS_MAX)?;
@@ -24,11 +24,11 @@ impl Sale {
         record.undo(scan.clone());
         let is_unused_again = had_entered && !record.has_entered();
 
-        self.changing = true;
+        self.checks_passed = true;
         self.feed_scan(FeedTag::ScanUndone, number, scan.0, &scan.1);
         let tally = &mut self.after_sale.header.tally;
         tally.entered = tally.entered.saturating_sub(is_unused_again.into());
         self.after_sale.ticket_records.update(number, |stored| *stored = record);
-        no_seats()
+        success()
     }
 }

@@ -5,7 +5,7 @@ use std::sync::Arc;
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::SeatsResult;
+use crate::command::service::CommandResult;
 use crate::orders::vault::Envelope;
 use crate::sale::Sale;
 
@@ -19,7 +19,7 @@ impl Sale {
         gift: u32,
         holder: Option<&Arc<Envelope>>,
         recipient: Option<&Arc<Envelope>>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (ticket, _) = self.check_gift(partner, order, place, gift)?;
         let invitee = self.invitee(ticket.number).ok_or(Rejection::NotOnOffer)?;
         let recipient = Arc::clone(recipient.unwrap_or(&invitee.envelope));

@@ -6,7 +6,7 @@ use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::Ticket;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::policy::TransferPolicy;
 use crate::orders::gifts::Gift;
 use crate::orders::outbox::{CodeChange, OutboxTopic};
@@ -21,10 +21,10 @@ impl Sale {
         place: u16,
         gift: u32,
         by_giver: bool,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         let (ticket, gift) = self.check_end_gift(partner, order, place, gift, by_giver, self.now_ms)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         let own_holder = self.holder_before_gift(&ticket);
         let (mut recipient, mut holder) = (None, None);
         self.after_sale.ticket_records.update(ticket.number, |record| {
@@ -47,7 +47,7 @@ impl Sale {
             self.reissue(&ticket, CodeChange::Replaced);
             self.apply_cards(order);
         }
-        no_seats()
+        success()
     }
 
     /// Returns the holder whom the buyer had named, unless their document is on another ticket by now.

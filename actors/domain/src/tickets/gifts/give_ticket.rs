@@ -10,7 +10,7 @@ use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 use onsale_core::ticket::Ticket;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::policy::TransferPolicy;
 use crate::orders::outbox::{CodeChange, OutboxTopic};
 use crate::orders::vault::{Envelope, Origin};
@@ -23,11 +23,11 @@ impl Sale {
         order: OrderId,
         place: u16,
         holder: Option<&Arc<Envelope>>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         holder.map_or(Ok(()), |holder| self.vault.check_holder(holder))?;
         let (ticket, _) = self.check_transferable(partner, order, place, TransferPolicy::Gift)?;
 
-        self.changing = true;
+        self.checks_passed = true;
         self.remove_invitee(ticket.number);
         // If the ticket was itself a gift, tell its previous recipient that it has been passed on.
         let previous = self.ticket_record(ticket.number).filter(|it| it.is_given);
@@ -44,7 +44,7 @@ impl Sale {
         if !planted(Bug::OldCodeLives) {
             self.reissue(&ticket, CodeChange::Given);
         }
-        no_seats()
+        success()
     }
 
     /// Checks that a ticket allows the `required` kind of transfer. Returns the ticket and its transfer policy.

@@ -6,7 +6,7 @@ use onsale_core::features::Feature;
 use onsale_core::ids::{OrderId, PartnerId};
 use onsale_core::rejection::Rejection;
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::event::policy::TransferPolicy;
 use crate::orders::outbox::CodeChange;
 use crate::orders::vault::{Envelope, Origin};
@@ -20,14 +20,14 @@ impl Sale {
         order: OrderId,
         place: u16,
         recipient: &Arc<Envelope>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.vault.check_new(recipient)?;
         let (ticket, _) = self.check_transferable(partner, order, place, TransferPolicy::Gift)?;
         if self.gift(ticket.number).is_some_and(|gift| !gift.is_pending) {
             return Err(Rejection::TicketGivenAway);
         }
 
-        self.changing = true;
+        self.checks_passed = true;
         self.remove_invitee(ticket.number);
         if self.has(Feature::GiftOrResale) && self.is_on_resale(ticket.number) {
             self.after_sale
@@ -40,6 +40,6 @@ impl Sale {
         self.after_sale.ticket_records.update(ticket.number, |record| record.recipient = Some(recipient));
         self.mark_order_changed(order);
         self.send_gift(ticket.number);
-        no_seats()
+        success()
     }
 }

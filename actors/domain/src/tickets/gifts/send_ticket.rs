@@ -7,7 +7,7 @@ use std::sync::Arc;
 
 use onsale_core::ids::{OrderId, PartnerId};
 
-use crate::command::service::{SeatsResult, no_seats};
+use crate::command::service::{CommandResult, success};
 use crate::orders::vault::{Envelope, Origin};
 use crate::sale::Sale;
 
@@ -19,7 +19,7 @@ impl Sale {
         place: u16,
         holder: Option<&Arc<Envelope>>,
         recipient: &Arc<Envelope>,
-    ) -> SeatsResult {
+    ) -> CommandResult {
         self.vault.check_all(holder.into_iter().chain([recipient]))?;
         self.orders.check_paid(order, partner)?;
         let number = self.ticket_of(order, place)?.number;
@@ -29,6 +29,6 @@ impl Sale {
         let recipient = self.store_envelope(partner, origin, recipient);
         self.after_sale.ticket_records.update(number, |record| record.recipient = Some(recipient));
         self.send_gift(number);
-        no_seats()
+        success()
     }
 }
